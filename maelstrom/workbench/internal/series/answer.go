@@ -1,6 +1,7 @@
-package workbench
+package series
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"path/filepath"
@@ -10,6 +11,9 @@ import (
 	"maelraft/maelstrom/internal/base/printable"
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/internal/course"
+	"maelraft/maelstrom/workbench/internal/judge"
+	"maelraft/maelstrom/workbench/internal/options"
+	"maelraft/maelstrom/workbench/internal/store"
 	"maelraft/maelstrom/workbench/report"
 )
 
@@ -19,7 +23,7 @@ import (
 // worse than that of any of its tests.
 func (s score) answer() report.Answer {
 	if s.err != nil {
-		a := s.aborted.answerWithoutVerdict()
+		a := s.aborted.AnswerWithoutVerdict()
 		if s.aborted.Store == "" {
 			a = report.Answer{Finding: report.Finding{Text: s.err.Error()}}
 		}
@@ -31,7 +35,7 @@ func (s score) answer() report.Answer {
 		r.Faults, r.LastCut = sum.Faults, sum.LastCut
 		r.Unserved, r.NullLists = sum.Unserved, sum.NullLists
 	}
-	a, missed := r.answer(), s.missedTargets()
+	a, missed := r.Answer(), s.missedTargets()
 	switch {
 	case r.Verdict != checker.Valid:
 	case !accepted(r):
@@ -52,7 +56,7 @@ func (s score) answer() report.Answer {
 
 // decisive returns the test whose report to read: the one that Maelstrom's rules reject, else the
 // first with the worst verdict. If all are valid, that is the one with the measurements.
-func (s score) decisive() Result {
+func (s score) decisive() judge.Result {
 	if last := s.results[len(s.results)-1]; !accepted(last) {
 		return last
 	}
@@ -91,12 +95,13 @@ func firstMissed(checks course.Checks, hints []string) report.Finding {
 }
 
 // stageAnswer returns the answer for a stage of the course: its first failed check, and its hints.
-func (x challengeRunner) stageAnswer(g stageGrade, results []Result) report.Answer {
+func (x challengeRunner) stageAnswer(g Stage, results []judge.Result) report.Answer {
 	a := report.Answer{Verdict: g.verdict}
 	var ofTest report.Finding
 	for _, r := range results {
 		if r.Store != "" {
-			a.Report, a.Repeat = filepath.Join(r.Store, report.PageFile), x.opts.caller.pasteable(r.command)
+			a.Report = filepath.Join(r.Store, report.PageFile)
+			a.Repeat = x.opts.Added.Program.Pasteable(r.Command)
 			ofTest, a.Notes = r.FirstFinding(), nil
 			if r.Verdict != checker.Valid {
 				a.Notes = r.Unserved.TimeoutNotes()
@@ -123,22 +128,22 @@ func (x challengeRunner) stageAnswer(g stageGrade, results []Result) report.Answ
 // with the worst verdict and finding. With --quiet, it prints only the count of the stages that are
 // passed. The caveats qualify a pass.
 func (x challengeRunner) conclude(
-	stdout io.Writer, name string, stages []stageGrade, count string, caveats ...string,
+	stdout io.Writer, name string, stages Grades, count string, caveats ...string,
 ) error {
-	verdict := worstOf(stages)
+	verdict := stages.Verdict()
 	a := report.Answer{
 		Notes:  append(notesOf(stages), caveats...),
-		Report: stages[len(stages)-1].answer.Report, Repeat: x.command(name),
+		Report: stages[len(stages)-1].Answer.Report, Repeat: x.command(name),
 	}
 	if verdict != checker.Valid {
-		differs := func(g stageGrade) bool { return g.verdict != verdict }
-		g := worst(slices.DeleteFunc(slices.Clone(stages), differs),
-			func(g stageGrade) report.Finding { return g.answer.Finding })
-		a = g.answer
+		differs := func(g Stage) bool { return g.verdict != verdict }
+		g := judge.Worst(slices.DeleteFunc(slices.Clone(stages), differs),
+			func(g Stage) report.Finding { return g.Answer.Finding })
+		a = g.Answer
 		a.Scope = strings.TrimSpace("in --challenge " + g.Name + " " + a.Scope)
 	}
 	a.Verdict, a.Notes = verdict, slices.Concat(a.Notes, strings.Split(count, "\n"))
-	linkFailure(x.opts.Store, a)
+	store.LinkFailure(x.opts.Store, a)
 	if x.opts.Quiet {
 		return printable.Print(stdout, strings.ReplaceAll(count, "\n", " ")+"\n")
 	}
@@ -147,9 +152,9 @@ func (x challengeRunner) conclude(
 }
 
 // notesOf returns the notes of the stages. Each names its stage, if there are several.
-func notesOf(stages []stageGrade) (notes []string) {
+func notesOf(stages []Stage) (notes []string) {
 	for _, g := range stages {
-		for _, note := range g.answer.Notes {
+		for _, note := range g.Answer.Notes {
 			if len(stages) > 1 {
 				note = g.Name + ": " + note
 			}
@@ -162,7 +167,7 @@ func notesOf(stages []stageGrade) (notes []string) {
 // stop ends the output of a series that the user has interrupted, and returns the cause. page is
 // the report of the test that was running.
 func (x challengeRunner) stop(ctx context.Context, out *report.Printer, name, page string) error {
-	x.opts.caller.fail(context.Cause(ctx))
+	x.opts.Added.Fail(context.Cause(ctx))
 	out.Answer(report.Answer{
 		Finding: report.Finding{Text: context.Cause(ctx).Error()},
 		Report:  page, Repeat: x.command(name),
@@ -173,6 +178,22 @@ func (x challengeRunner) stop(ctx context.Context, out *report.Printer, name, pa
 // command returns the command that repeats the series with the given name.
 func (x challengeRunner) command(name string) string {
 	o := x.opts
-	o.caller = o.ofChallenge(name, x.given, DefaultOptions())
-	return o.caller.pasteable(commandLine(o))
+	o.Added = o.OfChallenge(name, x.given, options.Default())
+	return o.Added.Program.Pasteable(o.Command())
+}
+
+// addRemarks adds to sum what the remarks on a valid test count, for a series of tests.
+func addRemarks(sum *report.Result, r judge.Result) {
+	sum.Faults.Add(r.Faults)
+	sum.Unserved.Add(r.Unserved)
+	sum.NullLists += r.NullLists
+	sum.LastCut = cmp.Or(r.LastCut, sum.LastCut)
+}
+
+// remarksOf returns a result that has only the sums of addRemarks.
+func remarksOf(results []judge.Result) (sum report.Result) {
+	for _, r := range results {
+		addRemarks(&sum, r)
+	}
+	return sum
 }

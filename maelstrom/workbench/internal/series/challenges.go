@@ -1,4 +1,4 @@
-package workbench
+package series
 
 import (
 	"fmt"
@@ -10,28 +10,33 @@ import (
 	"maelraft/maelstrom/workbench/checker/sets"
 	"maelraft/maelstrom/workbench/faults"
 	"maelraft/maelstrom/workbench/internal/course"
+	"maelraft/maelstrom/workbench/internal/judge"
+	"maelraft/maelstrom/workbench/internal/options"
 )
+
+// flags keeps the tables of this package readable.
+type flags = options.Flags
 
 // challenge is one of the Gossip Glomers, Fly.io's course in distributed systems.
 type challenge struct {
 	name, about string
 	// options are set by the course. Other options have Maelstrom's defaults.
-	options Options
+	options flags
 	// again has the additional options of a second test, which only has to be valid.
-	again   Options
+	again   flags
 	targets []target
 	// baseline names a challenge whose measurements this one must improve on.
 	baseline string
 	// stale means that the challenge is about stale reads from seq-kv.
 	stale bool
 	// dirtyWrites has the options of a last test that the course lacks, or is nil.
-	dirtyWrites *Options
+	dirtyWrites *flags
 }
 
 // target is a measurement that a challenge sets a goal for.
 type target struct {
 	name, unit string
-	figure     func(Result) (float64, bool)
+	figure     func(judge.Result) (float64, bool)
 	below      float64 // exclusive upper limit; 0 means that users compare with their earlier result
 	fewer      bool    // in that comparison, lower is better
 	total      bool    // the value must be 1
@@ -46,15 +51,17 @@ var (
 	allOK         = target{name: okShare.name, figure: shareOK, total: true}
 )
 
-func messagesPerOperation(r Result) (float64, bool) {
+func messagesPerOperation(r judge.Result) (float64, bool) {
 	return r.Figures.ServersPerInvocation, r.Figures.Operations.Total > 0
 }
 
-func shareOK(r Result) (float64, bool) { return r.Figures.OKShare, r.Figures.Operations.Total > 0 }
+func shareOK(r judge.Result) (float64, bool) {
+	return r.Figures.OKShare, r.Figures.Operations.Total > 0
+}
 
 // checked returns an accessor for a measurement of the workload's checker.
-func checked(name string) func(Result) (float64, bool) {
-	return func(r Result) (float64, bool) { return r.Checked.Figure(name) }
+func checked(name string) func(judge.Result) (float64, bool) {
+	return func(r judge.Result) (float64, bool) { return r.Checked.Figure(name) }
 }
 
 // under returns a target with a limit.
@@ -65,11 +72,11 @@ func (t target) under(limit float64) target {
 
 // Options that several challenges share.
 var (
-	partitions = Options{Nemesis: faults.Partition}
-	always     = Options{Availability: "total", Nemesis: faults.Partition}
-	fiveNodes  = Options{Workload: "broadcast", NodeCount: 5, TimeLimit: 20, Rate: 10}
-	manyNodes  = Options{Workload: "broadcast", NodeCount: 25, TimeLimit: 20, Rate: 100, Latency: 100}
-	twoLogs    = Options{Workload: "kafka", NodeCount: 2, Concurrency: "2n", TimeLimit: 20, Rate: 1000}
+	partitions = flags{Nemesis: faults.Partition}
+	always     = flags{Availability: "total", Nemesis: faults.Partition}
+	fiveNodes  = flags{Workload: "broadcast", NodeCount: 5, TimeLimit: 20, Rate: 10}
+	manyNodes  = flags{Workload: "broadcast", NodeCount: 25, TimeLimit: 20, Rate: 100, Latency: 100}
+	twoLogs    = flags{Workload: "kafka", NodeCount: 2, Concurrency: "2n", TimeLimit: 20, Rate: 1000}
 )
 
 // challenges lists all challenges in order. 6c runs with partitions here, although the course's
@@ -77,18 +84,18 @@ var (
 var challenges = []challenge{
 	{
 		name: "1", about: "echo",
-		options: Options{Workload: "echo", NodeCount: 1, TimeLimit: 10},
+		options: flags{Workload: "echo", NodeCount: 1, TimeLimit: 10},
 	},
 	{
 		name: "2", about: "unique ids", targets: []target{allOK},
-		options: with(Options{Workload: "unique-ids", NodeCount: 3, TimeLimit: 30, Rate: 1000}, always),
+		options: flags{Workload: "unique-ids", NodeCount: 3, TimeLimit: 30, Rate: 1000}.With(always),
 	},
 	{
 		name: "3a", about: "broadcast, one node",
-		options: Options{Workload: "broadcast", NodeCount: 1, TimeLimit: 20, Rate: 10},
+		options: flags{Workload: "broadcast", NodeCount: 1, TimeLimit: 20, Rate: 10},
 	},
 	{name: "3b", about: "broadcast, five nodes", options: fiveNodes},
-	{name: "3c", about: "broadcast under partitions", options: with(fiveNodes, partitions)},
+	{name: "3c", about: "broadcast under partitions", options: fiveNodes.With(partitions)},
 	{
 		name: "3d", about: "efficient broadcast, part one", options: manyNodes, again: partitions,
 		targets: []target{messagesPerOp.under(30), medianLatency.under(400), maxLatency.under(600)},
@@ -99,9 +106,9 @@ var challenges = []challenge{
 	},
 	{
 		name: "4", about: "a counter that grows, kept in seq-kv", stale: true,
-		options: with(Options{Workload: "g-counter", NodeCount: 3, TimeLimit: 20, Rate: 100}, partitions),
+		options: flags{Workload: "g-counter", NodeCount: 3, TimeLimit: 20, Rate: 100}.With(partitions),
 	},
-	{name: "5a", about: "logs, one node", options: with(twoLogs, Options{NodeCount: 1})},
+	{name: "5a", about: "logs, one node", options: twoLogs.With(flags{NodeCount: 1})},
 	{
 		name: "5b", about: "logs, two nodes, kept in lin-kv", options: twoLogs,
 		targets: []target{messagesPerOp, okShare},
@@ -112,7 +119,7 @@ var challenges = []challenge{
 	},
 	{
 		name: "6a", about: "transactions, one node", targets: []target{allOK},
-		options: with(transactions(1, "read-uncommitted"), Options{Availability: "total"}),
+		options: transactions(1, "read-uncommitted").With(flags{Availability: "total"}),
 	},
 	{
 		name: "6b", about: "transactions that are read uncommitted",
@@ -121,13 +128,13 @@ var challenges = []challenge{
 	},
 	{
 		name: "6c", about: "transactions that are read committed", targets: []target{allOK},
-		options:     with(transactions(2, "read-committed"), always),
+		options:     transactions(2, "read-committed").With(always),
 		dirtyWrites: overlapping("read-committed"),
 	},
 }
 
-func transactions(nodes int, model string) Options {
-	return Options{
+func transactions(nodes int, model string) flags {
+	return flags{
 		Workload: "txn-rw-register", NodeCount: nodes, Concurrency: "2n", TimeLimit: 20, Rate: 1000,
 		ConsistencyModels: model,
 	}
@@ -137,8 +144,8 @@ func transactions(nodes int, model string) Options {
 // transactions are the last to write the same two keys, so it has long transactions, short-lived
 // keys and a delay. It is brief, and so uses no more keys than the course's tests: a node may send
 // its whole state in one line, and Maelstrom's Go library reads at most 64 KiB.
-func overlapping(model string) *Options {
-	o := with(transactions(2, model), Options{
+func overlapping(model string) *flags {
+	o := transactions(2, model).With(flags{
 		MaxTxnLength: 16, MaxWritesPerKey: 4, Latency: 5, Rate: 250, TimeLimit: 5,
 	})
 	return &o
@@ -146,7 +153,7 @@ func overlapping(model string) *Options {
 
 // noHeavierThan returns o with at most the operations and the keys of limit. An added test is
 // lighter than the course's, so a flag that lightens those could otherwise make it heavier.
-func noHeavierThan(limit, o Options) Options {
+func noHeavierThan(limit flags, o options.Request) options.Request {
 	o.Rate, o.TimeLimit = min(o.Rate, limit.Rate), min(o.TimeLimit, limit.TimeLimit)
 	o.MaxWritesPerKey = max(o.MaxWritesPerKey, limit.MaxWritesPerKey)
 	return o
@@ -167,7 +174,7 @@ func findChallenges(name string) ([]challenge, error) {
 		}
 		names = append(names, c.name)
 	}
-	return nil, &OptionError{
+	return nil, &options.Error{
 		Option: "--challenge " + name,
 		Why: fmt.Sprintf("unknown challenge%s; the names are %s and %s, and for the Raft course %s",
 			suggest.DidYouMean(name, slices.Concat(course.Names(), names)),
@@ -175,51 +182,46 @@ func findChallenges(name string) ([]challenge, error) {
 	}
 }
 
-// ofChallenge returns the caller of a test that belongs to a challenge or to a stage of the
-// course. o has the user's flags, which given lists, and defaults are the options of the test
-// without them.
-func (o Options) ofChallenge(
-	name string, given []string, defaults Options, header ...string,
-) caller {
-	words := []string{"maelraft", "test", "--challenge", name}
-	return caller{
-		repeat: &baseCommand{
-			words: words, defaults: defaults, needsBin: true, given: given, typed: o,
-		},
-		challenge: name, header: header, program: o.caller.program, ownNode: o.caller.ownNode,
-	}
-}
-
 // tests returns the options of the challenge's tests. The flags in given, which the user typed,
 // take precedence over the challenge's options, unless they would make an added test heavier.
-func (c challenge) tests(o Options, given []string) []Options {
-	all, defaults := c.apply(o, given), c.apply(DefaultOptions(), nil)
+func (c challenge) tests(o options.Request, given []string) []options.Request {
+	all, defaults := c.apply(o, given), c.apply(plain(), nil)
 	added := len(all)
 	if c.dirtyWrites != nil && !o.MaelstromQuirks { // Maelstrom's rules ignore final values
-		all = append(all, noHeavierThan(*c.dirtyWrites, with(o, *c.dirtyWrites, given...)))
-		defaults = append(defaults[:added], with(DefaultOptions(), *c.dirtyWrites))
+		all = append(all, noHeavierThan(*c.dirtyWrites, o.With(*c.dirtyWrites, given...)))
+		defaults = append(defaults[:added], plain().With(*c.dirtyWrites))
 	}
 	for i := range all {
-		all[i].caller = o.ofChallenge(c.name, given, defaults[i], c.describe(i, all, i == added)...)
-		all[i].caller.addsCut, all[i].caller.addsStaleness = true, c.stale
-		all[i].caller.forDirtyWrites = i == added
+		all[i].Added = o.OfChallenge(c.name, given, defaults[i].Flags)
+		all[i].Added.Purpose = c.describe(i, all, i == added)
+		all[i].Added.LastCut, all[i].Added.Staleness = true, c.stale
 	}
 	return all
 }
 
-// apply returns o with the challenge's options applied, except for the flags in keep.
-func (c challenge) apply(o Options, keep []string) []Options {
-	first := with(with(o, Options{Concurrency: "1n"}, keep...), c.options, keep...)
-	plain := first
-	plain.caller = caller{} // its functions are never equal
-	if !reflect.DeepEqual(plain, with(plain, c.again, keep...)) {
-		return []Options{first, with(first, c.again, keep...)}
+// forDirtyWrites is the name of the verdict of the test that challenges 6b and 6c add.
+const forDirtyWrites = "verdict of the test for dirty writes"
+
+// verdictNames returns the name that the verdict of each of the tests has on the scorecard.
+func (c challenge) verdictNames(o options.Request, given []string) []string {
+	names := []string{"verdict"}
+	for _, again := range c.apply(o, given)[1:] {
+		names = append(names, "verdict with --nemesis "+again.Nemesis)
 	}
-	return []Options{first}
+	return append(names, forDirtyWrites)
+}
+
+// apply returns o with the challenge's options applied, except for the flags in keep.
+func (c challenge) apply(o options.Request, keep []string) []options.Request {
+	first := o.With(flags{Concurrency: "1n"}, keep...).With(c.options, keep...)
+	if second := first.With(c.again, keep...); !reflect.DeepEqual(first.Flags, second.Flags) {
+		return []options.Request{first, second}
+	}
+	return []options.Request{first}
 }
 
 // describe says what the i-th test of a challenge is for.
-func (c challenge) describe(i int, tests []Options, added bool) []string {
+func (c challenge) describe(i int, tests []options.Request, added bool) []string {
 	task := fmt.Sprintf("task     test %d of %d of --challenge %s: ", i+1, len(tests), c.name)
 	if added {
 		return []string{task + "dirty writes (maelraft adds this test)"}

@@ -1,20 +1,27 @@
-package workbench
+package series
 
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
 	"io"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"maelraft/maelstrom/workbench/checker"
-	"maelraft/maelstrom/workbench/internal/inprocess"
+	"maelraft/maelstrom/workbench/internal/check"
+	"maelraft/maelstrom/workbench/internal/exit"
+	"maelraft/maelstrom/workbench/internal/judge"
+	"maelraft/maelstrom/workbench/internal/options"
+	"maelraft/maelstrom/workbench/internal/resultfile"
+	"maelraft/maelstrom/workbench/internal/shell"
+	"maelraft/maelstrom/workbench/internal/store"
+	"maelraft/maelstrom/workbench/internal/subject"
+	"maelraft/maelstrom/workbench/process"
 	"maelraft/maelstrom/workbench/report"
 )
 
@@ -44,15 +51,15 @@ func TestChallengeOptions(t *testing.T) {
 		if err != nil || len(chosen) != 1 {
 			t.Fatalf("%s: %v %v", c.name, chosen, err)
 		}
-		o := DefaultOptions()
-		o.caller.failed = func(error) {} // as the command has it
+		o := plain()
+		o.Added.Failed = func(error) {} // as the command has it
 		if c.given != nil {
 			o.Rate, o.Nemesis = 7, "kill"
 		}
 		var got []string
 		for _, o := range chosen[0].tests(o, c.given) {
-			o.caller = caller{} // otherwise the command would name the challenge
-			got = append(got, strings.TrimPrefix(commandLine(o), "maelraft test "))
+			o.Added = options.Additions{} // otherwise the command would name the challenge
+			got = append(got, strings.TrimPrefix(o.Command(), "maelraft test "))
 		}
 		if strings.Join(got, "\n") != strings.Join(c.want, "\n") {
 			t.Errorf("%s: got\n%s\nwant\n%s", c.name, strings.Join(got, "\n"), strings.Join(c.want, "\n"))
@@ -63,11 +70,11 @@ func TestChallengeOptions(t *testing.T) {
 // The command that repeats a test names the challenge and the user's flags.
 func TestChallengeCommandLine(t *testing.T) {
 	chosen, _ := findChallenges("3d")
-	o := DefaultOptions()
+	o := plain()
 	o.Rate, o.Seed = 7, 5
 	o.Bin, _ = os.Executable() // a challenge has no default for it
 	for i, o := range chosen[0].tests(o, []string{"--rate"}) {
-		if got := commandLine(o); got != "maelraft test --challenge 3d --bin "+shellQuote(o.Bin)+" --rate 7 --seed 5" {
+		if got := o.Command(); got != "maelraft test --challenge 3d --bin "+shell.Quote(o.Bin)+" --rate 7 --seed 5" {
 			t.Errorf("test %d: %s", i+1, got)
 		}
 	}
@@ -76,53 +83,24 @@ func TestChallengeCommandLine(t *testing.T) {
 // The test for dirty writes comes last, even if the user's flags merge the other two.
 func TestAddedTestOfAChallenge(t *testing.T) {
 	chosen, _ := findChallenges("6b")
-	o := with(DefaultOptions(), always)
+	o := plain().With(always)
 	all := chosen[0].tests(o, []string{"--nemesis", "--availability"})
-	if len(all) != 2 || !strings.Contains(all[1].caller.header[0], "maelraft adds this test") {
+	if len(all) != 2 || !strings.Contains(all[1].Added.Purpose[0], "maelraft adds this test") {
 		t.Fatalf("the tests are %+v", all)
 	}
-	if got, want := commandLine(all[1]), commandLine(all[0]); got != want {
+	if got, want := all[1].Command(), all[0].Command(); got != want {
 		t.Errorf("it is repeated by %q, want %q", got, want)
 	}
-	if all = chosen[0].tests(Options{MaelstromQuirks: true}, nil); len(all) != 2 {
+	if all = chosen[0].tests(plain().With(flags{MaelstromQuirks: true}), nil); len(all) != 2 {
 		t.Errorf("%d tests with --maelstrom-quirks", len(all))
-	}
-}
-
-// The toy node supports only echo, unique-ids and g-counter. The other challenges fail, and the run
-// continues after them.
-func TestReportCard(t *testing.T) {
-	o := toyOptions(t, 1)
-	o.Rate = 50
-	x := toyRunner(t, o, []string{"--time-limit", "--node-count", "--rate"})
-	out := &bytes.Buffer{}
-	code, err := x.runChallenges(t.Context(), allChallenges, out)
-	lines := strings.Split(strings.TrimSpace(out.String()), "\n")
-	if !strings.HasPrefix(lines[0], "14 challenges with 19 tests, which take ") {
-		t.Error(lines[0])
-	}
-	lines = lines[1:]
-	_, answer, _ := strings.Cut(out.String(), "\nResult: INVALID in --challenge 3a\n")
-	if code != ExitInvalid || err != nil || lines[len(challenges)] != "" || !strings.Contains(answer, "3 of 14 passed") {
-		t.Fatalf("exit code %d, %v:\n%s", code, err, out)
-	}
-	for i, c := range challenges {
-		ends := strings.HasSuffix(lines[i], " passed")
-		if c.name == "4" { // the toy does not answer during a partition
-			ends = strings.Contains(lines[i], " passed; ") && strings.HasSuffix(lines[i], "timed out.")
-		}
-		if can := slices.Contains([]string{"1", "2", "4"}, c.name); !strings.HasPrefix(lines[i], c.name+" ") || ends != can || !can && !strings.Contains(lines[i], "NOT PASSED: ") {
-			t.Errorf("%s", lines[i])
-		}
 	}
 }
 
 // A missed target fails a challenge even if the results are correct. Failures under the strict
 // rules alone are reported separately.
 func TestTargets(t *testing.T) {
-	result := func(messages, median, longest float64, strict checker.Verdict) Result {
-		r := Result{}
-		r.Options = DefaultOptions()
+	result := func(messages, median, longest float64, strict checker.Verdict) judge.Result {
+		r := judge.Result{}
 		r.Official, r.Strict, r.Verdict = checker.Valid, strict, strict
 		r.Figures.Operations.Total, r.Figures.ServersPerInvocation = 1, messages
 		r.Checked.Figures = []checker.Figure{{Name: "stable-latency 0.5", Value: median}, {Name: "stable-latency 1", Value: longest}}
@@ -135,22 +113,22 @@ func TestTargets(t *testing.T) {
 	confusing := result(29, 399, 599, checker.Valid)
 	confusing.Official = checker.Unknown
 	for _, c := range []struct {
-		first, again Result
+		first, again judge.Result
 		code         int
 		says         string
 	}{
-		{result(29.9, 399, 599, checker.Valid), result(99, 9999, 9999, checker.Valid), ExitValid, "part one: passed"},
-		{result(29, 399, 599, checker.Valid), result(0, 0, 0, checker.Valid), ExitValid, "report  first/report.html\n  report  again/report.html\n"},
-		{result(30, 399, 599, checker.Valid), result(0, 0, 0, checker.Valid), ExitInvalid, "NOT PASSED: not all targets are met\n  ok      verdict: valid\n  MISSED  messages per operation: 30; the target is below 30"},
-		{result(29, 400, 599, checker.Valid), result(0, 0, 0, checker.Valid), ExitInvalid, "MISSED  median latency until all nodes have a message: 400 ms; the target is below 400 ms"},
-		{result(29, 399, 11110, checker.Valid), result(0, 0, 0, checker.Valid), ExitInvalid, "MISSED  maximum latency until all nodes have a message: 11110 ms; the target is below 600 ms"},
-		{result(29, 399, 599, checker.Valid), result(0, 0, 0, checker.Invalid), ExitInvalid, "MISSED  verdict by the strict rules: invalid: lost. n7 lacks 41"},
-		{result(29.99999, 399, 599, checker.Valid), result(0, 0, 0, checker.Valid), ExitValid, "29.99999; the target is below 30"},
-		{confusing, result(0, 0, 0, checker.Valid), ExitValid, "ok      verdict: valid, but Maelstrom's own"},
+		{result(29.9, 399, 599, checker.Valid), result(99, 9999, 9999, checker.Valid), exit.Valid, "part one: passed"},
+		{result(29, 399, 599, checker.Valid), result(0, 0, 0, checker.Valid), exit.Valid, "report  first/report.html\n  report  again/report.html\n"},
+		{result(30, 399, 599, checker.Valid), result(0, 0, 0, checker.Valid), exit.Invalid, "NOT PASSED: not all targets are met\n  ok      verdict: valid\n  MISSED  messages per operation: 30; the target is below 30"},
+		{result(29, 400, 599, checker.Valid), result(0, 0, 0, checker.Valid), exit.Invalid, "MISSED  median latency until all nodes have a message: 400 ms; the target is below 400 ms"},
+		{result(29, 399, 11110, checker.Valid), result(0, 0, 0, checker.Valid), exit.Invalid, "MISSED  maximum latency until all nodes have a message: 11110 ms; the target is below 600 ms"},
+		{result(29, 399, 599, checker.Valid), result(0, 0, 0, checker.Invalid), exit.Invalid, "MISSED  verdict by the strict rules: invalid: lost. n7 lacks 41"},
+		{result(29.99999, 399, 599, checker.Valid), result(0, 0, 0, checker.Valid), exit.Valid, "29.99999; the target is below 30"},
+		{confusing, result(0, 0, 0, checker.Valid), exit.Valid, "ok      verdict: valid, but Maelstrom's own"},
 	} {
 		c.first.Store, c.again.Store = "first", "again"
-		results := []Result{c.first, c.again}
-		x := challengeRunner{DefaultOptions(), nil, func(context.Context, Options, io.Writer) (Result, error) {
+		results := []judge.Result{c.first, c.again}
+		x := challengeRunner{plain(), nil, func(context.Context, options.Request, io.Writer) (judge.Result, error) {
 			r := results[0]
 			results = results[1:]
 			return r, nil
@@ -167,18 +145,18 @@ func TestTargets(t *testing.T) {
 func checkOneVerdict(t *testing.T, text string, code int) {
 	t.Helper()
 	result, closing := "\nResult: INVALID", report.LineInvalid
-	if code == ExitValid {
+	if code == exit.Valid {
 		result, closing = "\nResult: VALID", report.LineValid
 	}
 	if strings.Count(text, "\nResult: ") != 1 || !strings.Contains(text, result) ||
-		!strings.HasSuffix(text, closing+"\n") || strings.Contains(text, ": passed") != (code == ExitValid) {
+		!strings.HasSuffix(text, closing+"\n") || strings.Contains(text, ": passed") != (code == exit.Valid) {
 		t.Errorf("the exit code is %d, but the output is\n%s", code, text)
 	}
 }
 
 // If a test fails by Maelstrom's rules, the reason is Maelstrom's and not a strict-only anomaly.
 func TestOfficialReasons(t *testing.T) {
-	r := Result{}
+	r := judge.Result{}
 	r.Official, r.Checked.Official.Verdict = checker.Invalid, checker.Valid
 	r.Checked.Strict.Report("lost", nil, "n7 lacks 41")
 	r.Reasons = []string{"lost (1)", "0.95 were ok"}
@@ -194,12 +172,11 @@ func TestOfficialReasons(t *testing.T) {
 
 func TestCardHasTheVerdictThatCounts(t *testing.T) {
 	t.Parallel()
-	var r Result
+	var r judge.Result
 	r.Conclude(report.CausesOf([]string{"a wrong type"}, checker.Unknown, checker.Invalid))
-	added := r
-	added.Options.caller.forDirtyWrites = true
 	for _, brief := range []bool{false, true} {
-		card := score{results: []Result{r, added}}.card(brief)
+		s := score{results: []judge.Result{r, r}, names: []string{"verdict", forDirtyWrites}}
+		card := s.card(brief)
 		if !strings.Contains(card, "strict rules: invalid in the test for dirty writes") ||
 			!strings.Contains(card, "verdict: unknown by Maelstrom's rules") ||
 			!strings.Contains(card, "verdict by the strict rules: invalid") {
@@ -215,10 +192,10 @@ func TestChallengeRejectsBadOptions(t *testing.T) {
 		{"3a", "--workload", "cannot be combined with --challenge"},
 		{"all", "--node-count", "--node-count must be"},
 	} {
-		o := DefaultOptions()
+		o := plain()
 		o.NodeCount = 0
 		_, err := challengeRunner{opts: o, given: []string{c.given}}.runChallenges(t.Context(), c.name, io.Discard)
-		if option := (*OptionError)(nil); !errors.As(err, &option) || !strings.Contains(err.Error(), c.says) {
+		if option := (*options.Error)(nil); !errors.As(err, &option) || !strings.Contains(err.Error(), c.says) {
 			t.Errorf("--challenge %s: %v", c.name, err)
 		}
 	}
@@ -226,8 +203,8 @@ func TestChallengeRejectsBadOptions(t *testing.T) {
 
 // A multi-line crash error still takes one line per challenge.
 func TestReportCardHasALineForEach(t *testing.T) {
-	x := challengeRunner{DefaultOptions(), nil, func(context.Context, Options, io.Writer) (Result, error) {
-		return Result{}, &CrashError{Node: "n0", Status: "exit status 1", Tail: []string{"Traceback", "KeyError: 'txn'"}}
+	x := challengeRunner{plain(), nil, func(context.Context, options.Request, io.Writer) (judge.Result, error) {
+		return judge.Result{}, &process.CrashError{Node: "n0", Status: "exit status 1", Tail: []string{"Traceback", "KeyError: 'txn'"}}
 	}}
 	out := &bytes.Buffer{}
 	_, err := x.runChallenges(t.Context(), allChallenges, out)
@@ -239,10 +216,10 @@ func TestReportCardHasALineForEach(t *testing.T) {
 
 // With --quiet, a challenge prints one line.
 func TestQuietChallenges(t *testing.T) {
-	o := DefaultOptions()
+	o := plain()
 	o.Quiet = true
-	x := challengeRunner{o, nil, func(_ context.Context, _ Options, stdout io.Writer) (Result, error) {
-		r := Result{}
+	x := challengeRunner{o, nil, func(_ context.Context, _ options.Request, stdout io.Writer) (judge.Result, error) {
+		r := judge.Result{}
 		r.Official, r.Strict, r.Verdict = checker.Valid, checker.Valid, checker.Valid
 		_, err := io.WriteString(stdout, report.LineValid)
 		return r, err
@@ -259,11 +236,11 @@ func TestQuietChallenges(t *testing.T) {
 
 // The summary includes the measurements that users compare between challenges.
 func TestFiguresToBeat(t *testing.T) {
-	r := Result{}
+	r := judge.Result{}
 	r.Official, r.Strict, r.Verdict = checker.Valid, checker.Valid, checker.Valid
 	r.Figures.Operations.Total, r.Figures.ServersPerInvocation, r.Figures.OKShare = 1, 4.5, 0.99
 	for _, c := range challenges {
-		s := score{challenge: c, results: []Result{r}}
+		s := scoreOf(c, r)
 		has := strings.HasPrefix(s.summary(), "passed; messages per operation: 4.5; ")
 		if want := c.name == "5b" || c.name == "5c"; has != want {
 			t.Errorf("%s: %s", c.name, s.summary())
@@ -273,16 +250,25 @@ func TestFiguresToBeat(t *testing.T) {
 
 // Challenge 5c requires fewer messages than the latest valid test of 5b in the store.
 func TestChallengeBaselineComesFromStore(t *testing.T) {
-	o, needed := DefaultOptions(), 9.5
+	o, needed := plain(), 9.5
 	o.Store = t.TempDir()
-	x := challengeRunner{o, nil, func(_ context.Context, o Options, _ io.Writer) (Result, error) {
-		r := Result{Options: o, Challenge: o.caller.challenge}
+	x := challengeRunner{o, nil, func(_ context.Context, o options.Request, _ io.Writer) (judge.Result, error) {
+		r := judge.Result{Challenge: o.Added.Challenge}
 		r.Official, r.Strict, r.Verdict = checker.Valid, checker.Valid, checker.Valid
 		r.Figures.Operations.Total, r.Figures.ServersPerInvocation, r.Figures.OKShare = 1, needed, 1
-		var err error
-		if r.Store, err = newStore(o.Store, o.Workload, storeTime, &storeErrors{}); err == nil {
-			err = writeResults(r.Store, r)
+		if r.Challenge == "5b" { // a leniency does not keep a test from being the baseline
+			r.Conclude(report.Causes{{
+				Subject:  subject.Of(subject.Leniency, "held-message"),
+				Official: checker.Unknown, Strict: checker.Valid,
+			}})
 		}
+		dir, err := store.Create(o.Store, o.Workload)
+		if err != nil {
+			return r, err
+		}
+		text, err := json.Marshal(r)
+		dir.Write(resultfile.Name, text)
+		r.Store = dir.Path
 		return r, err
 	}}
 	for _, c := range []struct {
@@ -313,8 +299,8 @@ func TestChallengeBaselineComesFromStore(t *testing.T) {
 func TestHeaderNamesChallenge(t *testing.T) {
 	chosen, _ := findChallenges("3d")
 	for i, want := range []string{"1 of 2 of --challenge 3d: efficient broadcast, part one\ntargets  correct results; messages per operation: below 30; ", "2 of 2 of --challenge 3d: efficient broadcast, part one\ntargets  correct results, with --nemesis partition\n"} {
-		o := chosen[0].tests(DefaultOptions(), nil)[i]
-		if got := strings.Join(conditions(o, 1), "\n"); !strings.HasPrefix(got, "task     test "+want) {
+		o := chosen[0].tests(plain(), nil)[i]
+		if got := conditions(o); !strings.HasPrefix(got, "task     test "+want) {
 			t.Error(got)
 		}
 	}
@@ -322,16 +308,16 @@ func TestHeaderNamesChallenge(t *testing.T) {
 
 // The summary lists every missed target and the path of the report.
 func TestSummaryListsMissedTargets(t *testing.T) {
-	right, wrong := Result{}, Result{}
+	right, wrong := judge.Result{}, judge.Result{}
 	right.Official, right.Store = checker.Valid, "first"
 	wrong.Official, wrong.Store = checker.Invalid, "again"
 	c, _ := findChallenges("3d")
 	for _, test := range []struct {
-		again  Result
+		again  judge.Result
 		missed int
 		page   string
 	}{{right, 3, "(first/report.html)"}, {wrong, 4, "(again/report.html)"}} {
-		got := score{challenge: c[0], results: []Result{right, test.again}}.summary()
+		got := scoreOf(c[0], right, test.again).summary()
 		if strings.Count(got, ". Also ") != test.missed-1 || !strings.HasSuffix(got, test.page) {
 			t.Error(got)
 		}
@@ -342,11 +328,11 @@ func TestSummaryListsMissedTargets(t *testing.T) {
 func TestPageShowsMissedTarget(t *testing.T) {
 	t.Parallel()
 	var page report.Story
-	x := challengeRunner{opts: DefaultOptions()}
-	x.run = func(_ context.Context, o Options, _ io.Writer) (r Result, _ error) {
+	x := challengeRunner{opts: plain()}
+	x.run = func(_ context.Context, o options.Request, _ io.Writer) (r judge.Result, _ error) {
 		r.Conclude(nil)
 		r.Figures.Operations.Total, r.Figures.OKShare = 10, 0.5
-		page = o.caller.narrate(report.Story{Result: r.Result})
+		page = o.Added.Narrate(report.Story{Result: r.Result})
 		return r, nil
 	}
 	chosen, _ := findChallenges("2")
@@ -358,20 +344,116 @@ func TestPageShowsMissedTarget(t *testing.T) {
 	}
 }
 
-func TestStoppedChallengeHasNoVerdict(t *testing.T) {
+func TestAnswerOfAChallengeIsItsWorstTest(t *testing.T) {
 	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		ctx, stop := context.WithCancel(t.Context())
-		defer time.AfterFunc(22*time.Second, stop).Stop() // while the last cut outlasts the load
-		ctx = inprocess.WithNodes(ctx, launchSketch(broadcastReplica(gossiping)))
-		o, out := toyOptions(t, 0), &strings.Builder{}
-		if _, err := RunChallenge(ctx, "3c", o, nil, out); !errors.Is(err, context.Canceled) {
-			t.Errorf("the error is %v", err)
+	var s score
+	for _, strict := range []checker.Verdict{checker.Unknown, checker.Invalid, checker.Valid} {
+		var r judge.Result
+		r.Conclude(report.CausesOf([]string{"a reason"}, checker.Valid, strict))
+		s.results = append(s.results, r)
+	}
+	if got := s.decisive().Verdict; got != checker.Invalid {
+		t.Errorf("the answer is about the test that is %s", got)
+	}
+}
+
+func TestFlagsCanMakeTheAddedTestLighter(t *testing.T) {
+	t.Parallel()
+	given := []string{"--rate", "--time-limit", "--max-writes-per-key"}
+	for _, c := range challenges {
+		if c.dirtyWrites == nil {
+			continue
 		}
-		wantInAnswer(t, out.String(), "NO VERDICT", "the test was stopped")
-		stored := CheckOptions{Files: []string{filepath.Join(o.Store, "latest")}}
-		if r, err := Check(t.Context(), stored, io.Discard); r.Verdict != checker.Unknown {
-			t.Errorf("check says %q: %v", r.Verdict, err)
+		for typed, want := range map[[3]float64][3]float64{
+			{100, 2, 8}: {100, 2, 8}, {500, 10, 2}: {250, 5, 4}, {100, 30, 4}: {100, 5, 4},
+		} {
+			o := plain()
+			o.Rate, o.TimeLimit, o.MaxWritesPerKey = typed[0], typed[1], int(typed[2])
+			all := c.tests(o, given)
+			o = all[len(all)-1]
+			if got := [3]float64{o.Rate, o.TimeLimit, float64(o.MaxWritesPerKey)}; got != want {
+				t.Errorf("%s with %v: the added test has %v, want %v", c.name, typed, got, want)
+			}
 		}
-	})
+	}
+}
+
+func TestWhichTestsHaveALastCut(t *testing.T) {
+	const outlasts = "from 17 s until 3 s after the load"
+	for _, c := range []struct {
+		challenge string
+		typed     options.Flags
+		given     []string
+		want      []string // for each test
+	}{
+		{"2", flags{}, nil, []string{"from 27 s until the end"}},
+		{"3b", flags{}, nil, []string{""}},
+		{"3d", flags{}, nil, []string{"", outlasts}},
+		{"6c", flags{}, nil, []string{outlasts, ""}},
+		{"3b", flags{Nemesis: "kill,partition"}, []string{"--nemesis"}, []string{outlasts}},
+		{"3c", flags{Nemesis: "kill"}, []string{"--nemesis"}, []string{""}},
+		{"3c", flags{NodeCount: 1}, []string{"--node-count"}, []string{""}},
+		{
+			"2",
+			flags{TimeLimit: 1},
+			[]string{"--time-limit"},
+			[]string{"from 0.5 s until the end"},
+		},
+	} {
+		chosen, _ := findChallenges(c.challenge)
+		var got []string
+		for _, o := range chosen[0].tests(plain().With(c.typed), c.given) {
+			_, when, _ := strings.Cut(conditions(o), " is isolated ")
+			when, _, _ = strings.Cut(when, "\n")
+			got = append(got, when)
+		}
+		if !slices.Equal(got, c.want) {
+			t.Errorf("%s %v: got %q, want %q", c.challenge, c.given, got, c.want)
+		}
+	}
+}
+
+func TestWhichTestsAddStaleness(t *testing.T) {
+	first := func(name string) options.Request {
+		chosen, _ := findChallenges(name)
+		return chosen[0].tests(plain(), nil)[0]
+	}
+	four := first("4")
+	alone := four
+	alone.Added = options.Additions{}
+	for name, c := range map[string]struct {
+		o    options.Request
+		want time.Duration
+	}{
+		"challenge 4":  {four, 19 * time.Second},
+		"short":        {four.With(flags{TimeLimit: 1}), time.Second / 2},
+		"quirks":       {four.With(flags{MaelstromQuirks: true}), 0},
+		"no services":  {four.With(flags{NoServices: true}), 0},
+		"no challenge": {alone, 0},
+		"challenge 6c": {first("6c"), 0},
+	} {
+		named := strings.Contains(conditions(c.o), "staleness")
+		if got := c.o.Preview().Faults.StaleFrom; got != c.want || named != (got > 0) {
+			t.Errorf("%s: stale from %v, want %v; in the header: %v", name, got, c.want, named)
+		}
+	}
+}
+
+func TestMissedTargetsCount(t *testing.T) {
+	t.Parallel()
+	var r judge.Result
+	r.Official, r.Store = checker.Valid, t.TempDir()
+	if err := os.CopyFS(r.Store, os.DirFS("../../testdata/runs/87d5c25/valid")); err != nil {
+		t.Fatal(err)
+	}
+	s := scoreOf(challenge{name: "x", targets: []target{allOK}}, r)
+	stored := s.storeMissed()
+	source, err := check.Find(r.Store)
+	if err = errors.Join(stored, err); err != nil {
+		t.Fatal(err)
+	}
+	checked, err := source.Check(t.Context(), check.Options{})
+	if got := checked.Causes.Verdict(false); got != checker.Invalid || s.verdict() != got {
+		t.Errorf("check says %s, the challenge says %s: %v", got, s.verdict(), err)
+	}
 }

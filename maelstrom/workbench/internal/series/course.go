@@ -1,4 +1,4 @@
-package workbench
+package series
 
 import (
 	"cmp"
@@ -13,7 +13,12 @@ import (
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/faults"
 	"maelraft/maelstrom/workbench/internal/course"
+	"maelraft/maelstrom/workbench/internal/judge"
+	"maelraft/maelstrom/workbench/internal/options"
 	"maelraft/maelstrom/workbench/internal/resultfile"
+	"maelraft/maelstrom/workbench/internal/store"
+	"maelraft/maelstrom/workbench/internal/virtual"
+	"maelraft/maelstrom/workbench/process"
 	"maelraft/maelstrom/workbench/report"
 )
 
@@ -32,16 +37,14 @@ const (
 	// courseFaults has no duplicates, because the course does not ask a leader to recognize a
 	// forwarded request that arrives twice.
 	courseFaults = faults.Partition + "," + faults.Loss + "," + faults.Reorder
-	// courseDataFlag passes the data directory in the stage that kills nodes.
-	courseDataFlag = "--data-dir"
 )
 
 // courseOptions returns the options that a stage's Tests and its search share. They are o with the
 // course's options applied, except for the flags in keep.
-func courseOptions(s course.Stage, o Options, keep []string) Options {
-	o = with(o, Options{
-		NodeCount: scenarioNodes, DataFlag: courseDataFlag, WatchLeader: watchOff,
-		TimeLimit: float64(secondsPerScenario * len(s.Scenarios)),
+func courseOptions(s course.Stage, o options.Request, keep []string) options.Request {
+	o = o.With(flags{
+		NodeCount: options.ScenarioNodes, DataFlag: virtual.DefaultDataFlag,
+		WatchLeader: options.WatchOff, TimeLimit: float64(secondsPerScenario * len(s.Scenarios)),
 	}, keep...)
 	o.Raft, o.NoServices = true, true
 	if !s.Clients {
@@ -54,7 +57,7 @@ func courseOptions(s course.Stage, o Options, keep []string) Options {
 }
 
 // stageOptions returns the options of each of a stage's Tests.
-func stageOptions(s course.Stage, o Options, keep []string) (all []Options) {
+func stageOptions(s course.Stage, o options.Request, keep []string) (all []options.Request) {
 	o = courseOptions(s, o, keep)
 	for _, t := range s.Tests() {
 		test := o
@@ -64,7 +67,7 @@ func stageOptions(s course.Stage, o Options, keep []string) (all []Options) {
 		case course.Load:
 			test.TimeLimit = loadSeconds
 		case course.Faults:
-			test = with(o, Options{NemesisInterval: faultInterval}, keep...)
+			test = o.With(flags{NemesisInterval: faultInterval}, keep...)
 			test.TimeLimit, test.Nemesis = faultSeconds, stageFaults(s)
 		}
 		all = append(all, test)
@@ -81,13 +84,13 @@ func stageFaults(s course.Stage) string {
 }
 
 // stageTests returns the tests of a stage, with the user's options.
-func (x challengeRunner) stageTests(s course.Stage) []Options {
-	all, defaults := stageOptions(s, x.opts, x.given), stageOptions(s, DefaultOptions(), nil)
+func (x challengeRunner) stageTests(s course.Stage) []options.Request {
+	all, defaults := stageOptions(s, x.opts, x.given), stageOptions(s, plain(), nil)
 	for i := range all {
 		line := fmt.Sprintf("task     test %d of %d of --challenge %s: %s", i+1, len(all), s.Name, s.About)
-		all[i].caller = x.opts.ofChallenge(s.Name, x.given, defaults[i], line)
-		all[i].caller.postponed = s.Postponed()
-		all[i].caller.narrate = func(page report.Story) report.Story {
+		all[i].Added = x.opts.OfChallenge(s.Name, x.given, defaults[i].Flags)
+		all[i].Added.Purpose, all[i].Added.Postponed = []string{line}, s.Postponed()
+		all[i].Added.Narrate = func(page report.Story) report.Story {
 			return showGrade(s, s.Tests()[i], page)
 		}
 	}
@@ -101,11 +104,11 @@ func (x challengeRunner) validateCourse(stages []course.Stage) error {
 	for _, s := range stages {
 		if s.Snapshots && x.opts.MaelstromQuirks {
 			why := "the search alone grades " + s.Name + ", and it has only the strict rules"
-			return &OptionError{Option: "--maelstrom-quirks", Why: why}
+			return &options.Error{Option: "--maelstrom-quirks", Why: why}
 		}
 		for _, o := range x.stageTests(s) {
-			if err := o.validate(); err != nil {
-				return &OptionError{Option: "--challenge " + s.Name, Why: err.Error()}
+			if err := o.Validate(); err != nil {
+				return &options.Error{Option: "--challenge " + s.Name, Why: err.Error()}
 			}
 		}
 	}
@@ -114,7 +117,7 @@ func (x challengeRunner) validateCourse(stages []course.Stage) error {
 
 // runCourse runs stages of the Raft course, and prints the result of each when it ends. A stage
 // that is not passed does not stop the others, unless they cannot be passed either.
-func (x challengeRunner) runCourse(ctx context.Context, stages []course.Stage, stdout io.Writer) ([]stageGrade, error) {
+func (x challengeRunner) runCourse(ctx context.Context, stages []course.Stage, stdout io.Writer) (Grades, error) {
 	if err := x.validateCourse(stages); err != nil {
 		return nil, err
 	}
@@ -123,16 +126,16 @@ func (x challengeRunner) runCourse(ctx context.Context, stages []course.Stage, s
 	if len(stages) > 1 {
 		name = course.Name
 	}
-	var all []stageGrade
+	var all []Stage
 	extra := courseSearch{isSeeded: slices.Contains(x.given, "--seed")}
 	if extra.isSeeded && stages[0].Snapshots { // no test draws it, and Repeat must show it
-		x.opts.Seed = cmp.Or(x.opts.Seed, drawSeed())
+		x.opts.Seed = cmp.Or(x.opts.Seed, options.DrawSeed())
 	}
 	blockedBy := ""
 	for _, s := range stages {
 		title := s.Title()
 		out.Doing("%s ...", title)
-		checks, results, err := course.Blocked(blockedBy), []Result(nil), error(nil)
+		checks, results, err := course.Blocked(blockedBy), []judge.Result(nil), error(nil)
 		if blockedBy == "" {
 			checks, results, err = x.runStage(ctx, s, out)
 			if checks.Blocks() || cannotStart(s, results, err) {
@@ -142,13 +145,13 @@ func (x challengeRunner) runCourse(ctx context.Context, stages []course.Stage, s
 		g := gradeOfStage(s, checks, results, err)
 		found := extra.check(ctx, s, courseOptions(s, x.opts, x.given), &g)
 		g.addHints(s, results)
-		if g.answer = x.stageAnswer(g, results); ctx.Err() != nil {
-			return all, x.stop(ctx, out, name, g.answer.Report) // the test is stored, but not graded
+		if g.Answer = x.stageAnswer(g, results); ctx.Err() != nil {
+			return all, x.stop(ctx, out, name, g.Answer.Report) // the test is stored, but not graded
 		}
 		if found != nil {
 			x.addSearch(&g, *found)
 		}
-		g.answer.Repeat = cmp.Or(g.answer.Repeat, x.command(s.Name)) // if no run was stored
+		g.Answer.Repeat = cmp.Or(g.Answer.Repeat, x.command(s.Name)) // if no run was stored
 		g.storeMissed(out)
 		all = append(all, g.withSomeHint())
 		printStage(out, title, g, brief)
@@ -157,19 +160,19 @@ func (x challengeRunner) runCourse(ctx context.Context, stages []course.Stage, s
 }
 
 // storeMissed records the missed checks of a stage in its last test, if that alone would pass.
-func (g stageGrade) storeMissed(out *report.Printer) {
+func (g Stage) storeMissed(out *report.Printer) {
 	n := len(g.Tests)
 	if g.Passed || n == 0 || g.Tests[n-1].failed() {
 		return
 	}
-	var unstored storeErrors
-	unstored.add(resultfile.MissedFile, writeMissed(g.Tests[n-1].Store, g.missed()))
-	unstored.warn(out)
+	dir := store.Dir{Path: g.Tests[n-1].Store}
+	dir.Record(resultfile.MissedFile, store.WriteMissed(dir.Path, g.missed()))
+	dir.Warn(out)
 }
 
 // printStage prints the card of a stage. A brief one has no card if it is passed or has not run, so
 // that a whole course that is passed fits one screen.
-func printStage(out *report.Printer, title string, g stageGrade, brief bool) {
+func printStage(out *report.Printer, title string, g Stage, brief bool) {
 	switch {
 	case brief && g.Passed:
 		out.Say("%s: passed", title)
@@ -186,13 +189,13 @@ func printStage(out *report.Printer, title string, g stageGrade, brief bool) {
 // waits, because the verdict of a test is not the grade: a valid test may lack evidence.
 func (x challengeRunner) runStage(
 	ctx context.Context, s course.Stage, out *report.Printer,
-) (checks course.Checks, results []Result, err error) {
+) (checks course.Checks, results []judge.Result, err error) {
 	for i, o := range x.stageTests(s) {
-		o.caller.waiting = func(text string) { out.Doing("  waiting %s", text) }
-		var r Result
+		o.Added.Waiting = func(text string) { out.Doing("  waiting %s", text) }
+		var r judge.Result
 		r, err = x.run(ctx, o, io.Discard)
 		results = append(results, r)
-		checks = append(checks, s.Check(s.Tests()[i], r.Result, cmp.Or(err, r.failure))...)
+		checks = append(checks, s.Check(s.Tests()[i], r.Result, cmp.Or(err, r.Failure))...)
 		if !checks.Passed() {
 			break
 		}
@@ -202,16 +205,16 @@ func (x challengeRunner) runStage(
 
 // cannotStart reports that a stage's first test ended before a node got any message but init. The
 // later stages would end in the same way, unless the cause is the flag for the data directory.
-func cannotStart(s course.Stage, results []Result, err error) bool {
+func cannotStart(s course.Stage, results []judge.Result, err error) bool {
 	if err == nil || s.Durable || len(results) > 1 {
 		return false
 	}
-	var crash *CrashError
+	var crash *process.CrashError
 	return !errors.As(err, &crash) || crash.Last == "" || strings.Contains(crash.Last, `"node_ids"`)
 }
 
 // gradeOfStage returns the grade of a stage's tests. err is why the last one has no verdict.
-func gradeOfStage(s course.Stage, checks course.Checks, results []Result, err error) stageGrade {
+func gradeOfStage(s course.Stage, checks course.Checks, results []judge.Result, err error) Stage {
 	verdict := failedVerdict(results)
 	if checks.Passed() {
 		verdict = checker.Valid
@@ -224,7 +227,7 @@ func gradeOfStage(s course.Stage, checks course.Checks, results []Result, err er
 }
 
 // addHints adds the hints for a stage of the course. It follows the search, which can replace them.
-func (g *stageGrade) addHints(s course.Stage, results []Result) {
+func (g *Stage) addHints(s course.Stage, results []judge.Result) {
 	var tests []report.Result
 	for _, r := range results {
 		tests = append(tests, r.Result)
@@ -234,7 +237,7 @@ func (g *stageGrade) addHints(s course.Stage, results []Result) {
 
 // withSomeHint returns the grade for --json, where a failed stage always has a hint. If no cause is
 // known, the hint repeats the first missed check, which the card already shows.
-func (g stageGrade) withSomeHint() stageGrade {
+func (g Stage) withSomeHint() Stage {
 	i := slices.IndexFunc(g.Checks, func(c course.Check) bool { return !c.Passed })
 	if i >= 0 && len(g.Hints) == 0 {
 		missed, _, _ := strings.Cut(g.Checks[i].String(), "\n")
@@ -244,7 +247,7 @@ func (g stageGrade) withSomeHint() stageGrade {
 }
 
 // stageCard returns a line for each check of a stage, its hints, and its reports.
-func stageCard(g stageGrade) string {
+func stageCard(g Stage) string {
 	b := &strings.Builder{}
 	for _, c := range g.Checks {
 		inMargin(b, checkLabel(c), c.String())
@@ -280,14 +283,14 @@ func inMargin(b *strings.Builder, label, text string) {
 }
 
 // courseSummary says what is passed, and where to read on.
-func courseSummary(stages []stageGrade) string {
+func courseSummary(stages []Stage) string {
 	var failed []string
 	for _, s := range stages {
 		if !s.Passed {
 			failed = append(failed, s.Name)
 		}
 	}
-	text := fmt.Sprintf("%d of %d stages passed.", countPassed(stages), len(stages))
+	text := fmt.Sprintf("%d of %d stages passed.", Grades(stages).countPassed(), len(stages))
 	if len(stages) == 1 {
 		text = "Stage " + stages[0].Name + " passed."
 	}

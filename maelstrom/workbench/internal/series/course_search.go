@@ -1,4 +1,4 @@
-package workbench
+package series
 
 import (
 	"context"
@@ -9,8 +9,13 @@ import (
 
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/internal/course"
+	"maelraft/maelstrom/workbench/internal/judge"
+	"maelraft/maelstrom/workbench/internal/options"
+	"maelraft/maelstrom/workbench/internal/raftcheck"
 	"maelraft/maelstrom/workbench/internal/raftmsg"
+	"maelraft/maelstrom/workbench/internal/replay"
 	"maelraft/maelstrom/workbench/internal/search"
+	"maelraft/maelstrom/workbench/internal/shell"
 	"maelraft/maelstrom/workbench/internal/virtual"
 	"maelraft/maelstrom/workbench/report"
 )
@@ -44,16 +49,16 @@ type courseSearch struct {
 
 // searchFinding is the finding of a stage's search.
 type searchFinding struct {
-	result Result
+	result judge.Result
 	// answer is the finding for the last screen.
 	answer report.Finding
 }
 
 // searchConfig returns the search of a stage, which has the options o.
-func searchConfig(s course.Stage, o Options) search.Config {
+func searchConfig(s course.Stage, o options.Request) search.Config {
 	config := search.Config{
 		Program: virtual.Config{
-			Bin: localPath(o.Bin), Args: o.NodeArgs, DataFlag: o.DataFlag,
+			Bin: shell.LocalPath(o.Bin), Args: o.NodeArgs, DataFlag: o.DataFlag,
 			Names: raftmsg.ValidNames(o.RaftNames),
 		},
 		Seed: course.SearchSeed(s), Clusters: s.Clusters,
@@ -61,8 +66,8 @@ func searchConfig(s course.Stage, o Options) search.Config {
 		Retries: s.Snapshots,
 	}
 	if s.StallsOnly {
-		config.Ignored = slices.Concat(
-			config.Ignored, ruleNames(), []string{search.Linearizability, virtual.RuleCrash})
+		config.Ignored = slices.Concat(config.Ignored, raftcheck.RuleNames(),
+			[]string{search.Linearizability, virtual.RuleCrash})
 	}
 	if o.MaelstromQuirks { // the search judges replies only by the strict rules
 		config.Ignored = append(config.Ignored, search.Linearizability)
@@ -73,7 +78,7 @@ func searchConfig(s course.Stage, o Options) search.Config {
 // check adds the search to the grade of a stage, unless that has a finding already. It returns the
 // search's finding, or nil.
 func (c *courseSearch) check(
-	ctx context.Context, s course.Stage, o Options, grade *stageGrade,
+	ctx context.Context, s course.Stage, o options.Request, grade *Stage,
 ) *searchFinding {
 	if !grade.Checks.NeedsSearch() {
 		grade.Search = searchGrade{searchSkipped, "the stage failed or did not run"}
@@ -116,7 +121,7 @@ func (c *courseSearch) askOnce(ctx context.Context, program virtual.Config) erro
 }
 
 // decline records that the nodes have not opted in. A stage that has tests is graded by those.
-func (c *courseSearch) decline(s course.Stage, grade *stageGrade) {
+func (c *courseSearch) decline(s course.Stage, grade *Stage) {
 	grade.Search = searchGrade{searchNotOptedIn, c.declined}
 	if s.Snapshots {
 		grade.add(course.SearchDeclined(c.declined, c.hasAnswered))
@@ -131,7 +136,7 @@ func (c *courseSearch) decline(s course.Stage, grade *stageGrade) {
 }
 
 // add adds checks of a search. A missed one makes the stage invalid, even on a busy machine.
-func (g *stageGrade) add(checks ...course.Check) {
+func (g *Stage) add(checks ...course.Check) {
 	g.Checks = append(g.Checks, checks...)
 	if !course.Checks(checks).Passed() {
 		g.Passed, g.verdict = false, checker.Invalid
@@ -139,7 +144,7 @@ func (g *stageGrade) add(checks ...course.Check) {
 }
 
 // failUnsearched fails a stage whose search has no verdict.
-func (g *stageGrade) failUnsearched(why error) {
+func (g *Stage) failUnsearched(why error) {
 	isLeaderless := errors.As(why, new(leaderlessError))
 	g.Checks = append(g.Checks, course.SearchWithoutVerdict(why.Error(), isLeaderless))
 	g.Passed, g.Search = false, searchGrade{searchNoVerdict, why.Error()}
@@ -151,7 +156,7 @@ func (g *stageGrade) failUnsearched(why error) {
 
 // searchStage adds the search's verdict to the grade, or returns why there is none.
 func searchStage(
-	ctx context.Context, s course.Stage, config search.Config, root string, grade *stageGrade,
+	ctx context.Context, s course.Stage, config search.Config, root string, grade *Stage,
 ) (*searchFinding, error) {
 	outcome, err := search.Run(ctx, config)
 	if err != nil {
@@ -160,15 +165,16 @@ func searchStage(
 	if outcome.Finding == nil {
 		return nil, gradeCoverage(s, outcome, outcome.Coverage(config), grade)
 	}
-	r, err := playFinding(ctx, config, outcome.Finding)
+	r, err := replay.PlayFinding(ctx, config, outcome.Finding)
 	if err != nil {
 		return nil, err
 	}
-	return gradeFinding(s, r, config.Seed, findingOrigin(config, outcome.Finding), root, grade), nil
+	origin := replay.Origin(config, outcome.Finding)
+	return gradeFinding(s, r, config.Seed, origin, root, grade), nil
 }
 
 // gradeCoverage grades a search without a finding, or returns what it could not check.
-func gradeCoverage(s course.Stage, o search.Outcome, c search.Coverage, grade *stageGrade) error {
+func gradeCoverage(s course.Stage, o search.Outcome, c search.Coverage, grade *Stage) error {
 	if !o.Valid() && o.Elections == 0 && s.Number() > 1 {
 		return leaderlessError(o.Inconclusive[0])
 	}
@@ -220,30 +226,31 @@ func (c *courseSearch) caveats() []string {
 
 // gradeFinding stores the run of a finding, and fails the stage with its story.
 func gradeFinding(
-	s course.Stage, r *virtualRun, seed uint64, origin, root string, grade *stageGrade,
+	s course.Stage, r *replay.Run, seed uint64, origin, root string, grade *Stage,
 ) *searchFinding {
-	result := r.result(seed, s.Postponed(), nil)
+	result := r.Judge(seed, s.Postponed(), nil)
 	result.Challenge = s.Name
-	if err := r.store(root, &result, origin); err != nil {
+	if err := r.Store(root, &result, origin); err != nil {
 		grade.Note = "warning: the run could not be stored: " + err.Error()
 	} else {
-		grade.Note = "to play the search's finding again: " + result.command
+		grade.Note = "to play the search's finding again: " + result.Command
 	}
-	what, advice := "a rule is broken", r.advice(result)
+	what, rule, advice := "a rule is broken", r.Summary().Finding.Rule, r.Advice(result)
 	switch {
-	case r.stall() != nil:
+	case virtual.IsStall(rule):
 		what = "the nodes stall"
-	case r.schedule.Rule == virtual.RuleCrash:
+	case rule == virtual.RuleCrash:
 		what = "a node crashes"
 	}
 	var remarks []string
 	if s.Snapshots {
-		remarks = r.unseenSnapshot()
+		remarks = r.UnseenSnapshot()
 	}
-	story := what + " in " + origin + ":\n" + strings.Join(append(r.lines(false), remarks...), "\n")
+	lines := slices.Concat(r.Steps(), r.Outcome(false), remarks)
+	story := what + " in " + origin + ":\n" + strings.Join(lines, "\n")
 	grade.add(course.SearchFinding(story, advice))
-	grade.Search = searchGrade{searchFailed, r.schedule.Rule}
-	return &searchFinding{result, storyAnswer(r.steps(), append(r.outcome(true), remarks...), advice)}
+	grade.Search = searchGrade{searchFailed, rule}
+	return &searchFinding{result, storyAnswer(r.Steps(), append(r.Outcome(true), remarks...), advice)}
 }
 
 // storyAnswer returns the answer for a story. A small screen may cut its steps, but not its outcome
@@ -256,12 +263,12 @@ func storyAnswer(steps, outcome []string, advice string) report.Finding {
 }
 
 // addSearch adds the stored run of a search to a stage. Its finding becomes the answer.
-func (x challengeRunner) addSearch(g *stageGrade, f searchFinding) {
+func (x challengeRunner) addSearch(g *Stage, f searchFinding) {
 	if f.result.Store != "" {
 		test := gradeTest(f.result)
 		test.name = string(course.Search)
 		g.Tests = append(g.Tests, test)
 	}
-	g.answer = x.stageAnswer(*g, []Result{f.result})
-	g.answer.Finding, g.answer.DetailsAbove = f.answer, true
+	g.Answer = x.stageAnswer(*g, []judge.Result{f.result})
+	g.Answer.Finding, g.Answer.DetailsAbove = f.answer, true
 }

@@ -1,4 +1,4 @@
-package workbench
+package series
 
 import (
 	"bytes"
@@ -10,12 +10,16 @@ import (
 
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/internal/course"
+	"maelraft/maelstrom/workbench/internal/exit"
+	"maelraft/maelstrom/workbench/internal/judge"
+	"maelraft/maelstrom/workbench/internal/options"
+	"maelraft/maelstrom/workbench/internal/raftcheck"
 	"maelraft/maelstrom/workbench/internal/search"
 )
 
 func TestCourseSearchAsksOnlyForItsStage(t *testing.T) {
 	for _, s := range course.Stages {
-		o := DefaultOptions()
+		o := plain()
 		o.Seed = 99
 		config := searchConfig(s, challengeRunner{opts: o}.stageTests(s)[0])
 		restarts := config.Program.DataFlag != ""
@@ -27,9 +31,9 @@ func TestCourseSearchAsksOnlyForItsStage(t *testing.T) {
 }
 
 // searchCard searches a program as a stage does, and returns the stage's card in one line.
-func searchCard(t *testing.T, s course.Stage, bin string, args ...string) (stageGrade, string) {
+func searchCard(t *testing.T, s course.Stage, bin string, args ...string) (Stage, string) {
 	t.Helper()
-	o := Options{Store: t.TempDir(), Bin: bin, NodeArgs: args}
+	o := options.Request{Flags: flags{Store: t.TempDir(), Bin: bin, NodeArgs: args}}
 	g := gradeOfStage(s, nil, nil, nil)
 	if found := new(courseSearch).check(t.Context(), s, o, &g); found != nil {
 		challengeRunner{}.addSearch(&g, *found)
@@ -69,14 +73,14 @@ func TestNodesThatOptInMustPassTheSearch(t *testing.T) {
 				s.Clusters = 10
 			}
 			g, card := searchCard(t, s, pythonRaft(t, edit...), args...)
-			doc := document(t, []stageGrade{g}, nil)
+			doc := printed(t, Grades{g}, nil)
 			got := doc.Stages[0].Search
 			if got.Status != c.status || !strings.Contains(card, c.want) {
 				t.Fatalf("got %+v; want %s and %q in: %s", got, c.status, c.want, card)
 			}
 			isExcused := c.status == searchNotOptedIn
 			passes := isExcused || c.status == searchPassed
-			if doc.Passed != passes || (doc.ExitCode == ExitValid) != passes {
+			if doc.Passed != passes || (doc.ExitCode == exit.Valid) != passes {
 				t.Errorf("passed is %v, with exit code %d", doc.Passed, doc.ExitCode)
 			}
 			if c.status == searchFailed && g.Tests[0].Verdict != checker.Invalid {
@@ -90,7 +94,8 @@ func TestNodesThatOptInMustPassTheSearch(t *testing.T) {
 }
 
 func TestNeitherQuirksNorAnEarlierStageExcuseTheSearch(t *testing.T) {
-	o := Options{Bin: pythonRaft(t, "int(delay * 1e6) + 1", "0.5"), MaelstromQuirks: true}
+	bin := pythonRaft(t, "int(delay * 1e6) + 1", "0.5")
+	o := options.Request{Flags: flags{Bin: bin, MaelstromQuirks: true}}
 	var extra courseSearch
 	for _, s := range course.Stages[:2] {
 		g := gradeOfStage(s, nil, nil, nil)
@@ -107,17 +112,19 @@ func TestSearchToleratesQuirks(t *testing.T) {
 	s := course.Find("raft-safety")[0]
 	s.Clusters = 6
 	g := gradeOfStage(s, nil, nil, nil)
-	o := Options{Bin: bin, Store: t.TempDir(), MaelstromQuirks: true}
+	o := options.Request{Flags: flags{Bin: bin, Store: t.TempDir(), MaelstromQuirks: true}}
 	if new(courseSearch).check(t.Context(), s, o, &g); !g.Passed || g.Note != noteQuirks {
 		t.Errorf("%+v", g)
 	}
 }
 
 func TestStagesThatAreNotSearchedHaveAStatus(t *testing.T) {
-	noRaft := func(context.Context, Options, io.Writer) (Result, error) { return Result{}, nil }
-	x := challengeRunner{DefaultOptions(), nil, noRaft}
+	noRaft := func(context.Context, options.Request, io.Writer) (judge.Result, error) {
+		return judge.Result{}, nil
+	}
+	x := challengeRunner{plain(), nil, noRaft}
 	stages, err := x.grade(t.Context(), course.Name, io.Discard)
-	doc := document(t, stages, err)
+	doc := printed(t, stages, err)
 	for i := range course.Stages {
 		if got := doc.Stages[i].Search; got.Status != searchSkipped || got.Reason == "" {
 			t.Errorf("stage %d: %+v", i+1, got)
@@ -151,16 +158,16 @@ func TestReplicationLeavesError11ToTheNextSearch(t *testing.T) {
 
 // The scenario that a stall has kept from its end must not be blamed on the machine.
 func TestCourseTellsAStallOnABusyMachine(t *testing.T) {
-	o := DefaultOptions()
+	o := plain()
 	o.Store, o.Bin = t.TempDir(), pythonRaft(t, " * (1 + random.random())", "")
-	run := func(context.Context, Options, io.Writer) (r Result, _ error) {
+	run := func(context.Context, options.Request, io.Writer) (r judge.Result, _ error) {
 		r.Verdict, r.Busy = checker.Unknown, "the machine was busy"
 		return r, context.DeadlineExceeded
 	}
 	out := &bytes.Buffer{}
 	stages, err := challengeRunner{o, nil, run}.grade(t.Context(), "raft-election", out)
 	_, answer, _ := strings.Cut(out.String(), "Result: INVALID")
-	if err != nil || worstOf(stages) != checker.Invalid || strings.Contains(out.String(), "busy") ||
+	if err != nil || stages.Verdict() != checker.Invalid || strings.Contains(out.String(), "busy") ||
 		!strings.Contains(answer, "Stalled: no-leader") {
 		t.Errorf("%v:\n%s", err, out)
 	}
@@ -183,8 +190,8 @@ func TestCourseClaimsOnlyWhatItsSearchCovered(t *testing.T) {
 		{"raft-replication", partly, "no majority stalls", "no rule"},
 		{"raft-replication", skipped, "the members changed", "ok "},
 	} {
-		s, grade := course.Find(c.stage)[0], stageGrade{}
-		outcome := search.Outcome{Clusters: 13, Checked: ruleNames()}
+		s, grade := course.Find(c.stage)[0], Stage{}
+		outcome := search.Outcome{Clusters: 13, Checked: raftcheck.RuleNames()}
 		if err := gradeCoverage(s, outcome, c.coverage, &grade); err != nil {
 			grade.failUnsearched(err)
 		}
@@ -201,7 +208,7 @@ func TestCourseClaimsOnlyWhatItsSearchCovered(t *testing.T) {
 func TestSearchMustCheckTheRulesOfItsStage(t *testing.T) {
 	s := course.Find("raft-safety")[0]
 	outcome := search.Outcome{Checked: s.Rules} // but not those of the earlier stages
-	if gradeCoverage(s, outcome, search.Coverage{CalmPassed: 1}, &stageGrade{}) == nil {
+	if gradeCoverage(s, outcome, search.Coverage{CalmPassed: 1}, &Stage{}) == nil {
 		t.Error("the search is passed")
 	}
 }
@@ -210,10 +217,10 @@ func TestSearchMustCheckTheRulesOfItsStage(t *testing.T) {
 func TestLastScreenSaysThatNoStageWasSearched(t *testing.T) {
 	extra := courseSearch{declined: "no opt-in"}
 	for _, s := range course.Stages {
-		extra.check(t.Context(), s, Options{}, &stageGrade{})
+		extra.check(t.Context(), s, options.Request{}, &Stage{})
 	}
-	out, passed := &bytes.Buffer{}, []stageGrade{{verdict: checker.Valid}}
-	x := challengeRunner{opts: DefaultOptions()}
+	out, passed := &bytes.Buffer{}, Grades{{verdict: checker.Valid}}
+	x := challengeRunner{opts: plain()}
 	err := x.conclude(out, course.Name, passed, "", extra.caveats()...)
 	if err != nil || !strings.Contains(out.String(), searchedInCourse) {
 		t.Errorf("%v:\n%s", err, out)

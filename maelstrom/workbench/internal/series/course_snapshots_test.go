@@ -1,4 +1,4 @@
-package workbench
+package series
 
 import (
 	"bytes"
@@ -9,17 +9,23 @@ import (
 	"maelraft/internal/short"
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/internal/course"
+	"maelraft/maelstrom/workbench/internal/options"
 	"maelraft/scripts/python"
 )
 
-const snapshotsFile = "testdata/raft/snapshots.py"
+// The Rafts in Python.
+const (
+	raftDir       = "../../testdata/raft/"
+	raftFile      = raftDir + "raft.py"
+	snapshotsFile = raftDir + "snapshots.py"
+)
 
 // takeSnapshotStage grades a program in Python, in at most a number of clusters. It has no way to
 // run a test on the wall clock.
-func takeSnapshotStage(t *testing.T, clusters int, args ...string) (stageGrade, string) {
+func takeSnapshotStage(t *testing.T, clusters int, args ...string) (Stage, string) {
 	t.Helper()
 	short.Skip(t, "a search takes seconds")
-	s, o := course.SnapshotStage, DefaultOptions()
+	s, o := course.SnapshotStage, plain()
 	s.Clusters, s.Tables = min(s.Clusters, clusters), false
 	o.Store, o.Bin = t.TempDir(), python.Require(t)
 	o.NodeArgs = append([]string{"-S", "-B"}, args...)
@@ -72,7 +78,7 @@ func TestSnapshotStageSendsAStarterToTheFirstStage(t *testing.T) {
 
 func TestOnlyTheSnapshotStageTakesTheUsersSeed(t *testing.T) {
 	short.Skip(t, "a search takes seconds")
-	o := Options{Seed: 99, Store: t.TempDir(), Bin: python.Require(t)}
+	o := options.Request{Flags: flags{Seed: 99, Store: t.TempDir(), Bin: python.Require(t)}}
 	o.NodeArgs = []string{"-S", "-B", raftFile, "--bug", "half-is-a-majority"}
 	for _, c := range []struct {
 		stage    course.Stage
@@ -110,7 +116,7 @@ func TestStoryPointsToASnapshotThatIsNeverSent(t *testing.T) {
 
 func TestFirstAndSixthStageEndWithTheTables(t *testing.T) {
 	for _, s := range course.All {
-		config := searchConfig(s, Options{})
+		config := searchConfig(s, options.Request{})
 		if want := s.Number() == 1 || s.Snapshots; (config.Length() > config.Clusters) != want {
 			t.Errorf("%s has %d clusters in a budget of %d", s.Name, config.Length(), config.Clusters)
 		}
@@ -118,18 +124,18 @@ func TestFirstAndSixthStageEndWithTheTables(t *testing.T) {
 }
 
 func TestSnapshotStageRefusesQuirks(t *testing.T) {
-	o := DefaultOptions()
+	o := plain()
 	o.MaelstromQuirks = true
 	_, err := challengeRunner{opts: o}.grade(t.Context(), course.SnapshotStage.Name, &bytes.Buffer{})
-	if bad := (*OptionError)(nil); !errors.As(err, &bad) || bad.Option != "--maelstrom-quirks" {
+	if bad := (*options.Error)(nil); !errors.As(err, &bad) || bad.Option != "--maelstrom-quirks" {
 		t.Errorf("got %v", err)
 	}
 }
 
 func TestCourseOnlyMentionsTheSixthStageAfterAPass(t *testing.T) {
-	var grades []stageGrade
+	var grades []Stage
 	for _, s := range course.Find(course.Name) {
-		grades = append(grades, stageGrade{Name: s.Name, Passed: true})
+		grades = append(grades, Stage{Name: s.Name, Passed: true})
 	}
 	if got := courseSummary(grades); !strings.HasPrefix(got, "5 of 5 stages passed.") ||
 		!strings.Contains(got, course.SnapshotStage.Name) {
@@ -138,5 +144,15 @@ func TestCourseOnlyMentionsTheSixthStageAfterAPass(t *testing.T) {
 	grades[4].Passed = false
 	if got := courseSummary(grades); strings.Contains(got, course.SnapshotStage.Name) {
 		t.Errorf("after a failure: %s", got)
+	}
+}
+
+func TestSnapshotStageAdvisesOnARetry(t *testing.T) {
+	g, out := takeSnapshotStage(t, 1, raftDir+"retries.py", "--bug", "result-not-kept")
+	if g.Passed || len(g.Hints) != 1 || !strings.Contains(g.Hints[0], "See point 10 of") {
+		t.Errorf("hints %q:\n%s", g.Hints, out)
+	}
+	if !strings.Contains(course.Page(g.Name), "\n10. Optional") {
+		t.Error("the assignment lacks the point that the advice names")
 	}
 }

@@ -1,9 +1,7 @@
-package workbench
+package series
 
 import (
 	"cmp"
-	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"path/filepath"
@@ -11,45 +9,51 @@ import (
 	"strings"
 	"time"
 
-	"maelraft/maelstrom/cli"
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/figures"
 	"maelraft/maelstrom/workbench/internal/campaign"
 	"maelraft/maelstrom/workbench/internal/course"
+	"maelraft/maelstrom/workbench/internal/exit"
+	"maelraft/maelstrom/workbench/internal/judge"
+	"maelraft/maelstrom/workbench/internal/resultfile"
 	"maelraft/maelstrom/workbench/internal/subject"
 	"maelraft/maelstrom/workbench/report"
 )
 
-// grades is the document that --json prints. docs/reference/json.md describes it; graders rely on
-// the names of its fields. Its lists are never null.
-type grades struct {
-	Passed   bool         `json:"passed"`
-	ExitCode int          `json:"exit_code"`
-	Error    string       `json:"error,omitempty"`
-	Stages   []stageGrade `json:"stages"`
+// Grades has the grade of each stage that a job has started.
+type Grades []Stage
+
+// document is what --json prints. docs/reference/json.md describes it; graders rely on the names of
+// its fields. Its lists are never null.
+type document struct {
+	Passed   bool    `json:"passed"`
+	ExitCode int     `json:"exit_code"`
+	Error    string  `json:"error,omitempty"`
+	Stages   []Stage `json:"stages"`
 	// Campaign is the summary of --seeds.
 	Campaign *campaign.Summary `json:"campaign,omitempty"`
 }
 
-// stageGrade is the result of a stage of the Raft course, of a Gossip Glomers challenge, or of the
+// Stage is the result of a stage of the Raft course, of a Gossip Glomers challenge, or of the
 // plain tests of one command. The exit code and the last screen follow from it.
-type stageGrade struct {
+type Stage struct {
 	Name   string        `json:"name"`
 	Passed bool          `json:"passed"`
 	Error  string        `json:"error,omitempty"`
 	Checks course.Checks `json:"checks"`
 	Hints  []string      `json:"hints"`
-	Tests  []testGrade   `json:"tests"`
+	Tests  []TestGrade   `json:"tests"`
 	Note   string        `json:"note,omitempty"`
 	// Search is set for every stage of the Raft course, and for nothing else.
 	Search searchGrade `json:"search,omitzero"`
+	// Answer is the last screen of a challenge, a stage of the course or a campaign.
+	Answer report.Answer `json:"-"`
 
 	verdict  checker.Verdict   // determines the exit code
 	campaign *campaign.Summary // nil without --seeds
-	answer   report.Answer     // of a challenge or a stage of the course, if it is one of several
 }
 
-func (g stageGrade) failed() bool { return g.verdict != checker.Valid }
+func (g Stage) failed() bool { return g.verdict != checker.Valid }
 
 // searchGrade says what became of a stage's search.
 type searchGrade struct {
@@ -68,8 +72,8 @@ const (
 	searchSkipped    searchStatus = "skipped"
 )
 
-// testGrade summarizes one test. Its results.json has the rest.
-type testGrade struct {
+// TestGrade summarizes one test. Its results.json has the rest.
+type TestGrade struct {
 	Verdict  checker.Verdict `json:"verdict"`
 	Official checker.Verdict `json:"official"`
 	Strict   checker.Verdict `json:"strict"`
@@ -89,7 +93,7 @@ type testGrade struct {
 	name string // of a test of the Raft course
 }
 
-func (t testGrade) failed() bool { return t.Verdict != checker.Valid }
+func (t TestGrade) failed() bool { return t.Verdict != checker.Valid }
 
 // findingGrade is a broken rule of Raft, an anomaly of the history, or a violation of the protocol.
 type findingGrade struct {
@@ -105,11 +109,11 @@ type findingGrade struct {
 
 // newStageGrade returns a grade without hints. err is why its last test has no verdict.
 func newStageGrade(
-	name string, verdict checker.Verdict, checks course.Checks, results []Result, err error,
-) stageGrade {
-	g := stageGrade{
+	name string, verdict checker.Verdict, checks course.Checks, results []judge.Result, err error,
+) Stage {
+	g := Stage{
 		Name: name, Passed: checks.Passed(), verdict: verdict,
-		Checks: append(course.Checks{}, checks...), Hints: []string{}, Tests: []testGrade{},
+		Checks: append(course.Checks{}, checks...), Hints: []string{}, Tests: []TestGrade{},
 	}
 	if err != nil {
 		g.Error = err.Error()
@@ -126,7 +130,7 @@ func newStageGrade(
 }
 
 // plainGrade returns the grade of tests that belong to no challenge.
-func plainGrade(workload string, results []Result, err error) stageGrade {
+func plainGrade(workload string, results []judge.Result, err error) Stage {
 	verdict := checker.Valid
 	for _, r := range results {
 		verdict = checker.Worse(verdict, cmp.Or(r.Verdict, checker.Unknown))
@@ -139,17 +143,17 @@ func plainChecks(v checker.Verdict) course.Checks {
 	return course.Checks{{Name: "verdict", Passed: v == checker.Valid, Found: string(v)}}
 }
 
-func gradeTest(r Result) testGrade {
+func gradeTest(r judge.Result) TestGrade {
 	dir, err := filepath.Abs(r.Store)
 	if err != nil {
 		dir = r.Store
 	}
-	t := testGrade{
+	t := TestGrade{
 		Verdict: r.Verdict, Seed: r.Seed, Reasons: append([]string{}, r.Reasons...),
-		Findings: []findingGrade{}, Command: r.command,
+		Findings: []findingGrade{}, Command: r.Command,
 		Official: r.Official, Strict: r.Strict, Busy: r.Busy,
 		Store: dir, StoreErrors: r.StoreErrors, Unserved: r.Unserved,
-		Report: filepath.Join(dir, report.PageFile), Results: filepath.Join(dir, resultsFile),
+		Report: filepath.Join(dir, report.PageFile), Results: filepath.Join(dir, resultfile.Name),
 	}
 	add := func(about subject.Subject, g findingGrade) {
 		g.Kind, g.subject = string(about.Kind), about
@@ -179,15 +183,15 @@ func gradeTest(r Result) testGrade {
 	return t
 }
 
-// writeFailedSeeds writes the seed of a test of each failed stage, and how to repeat it. That is
+// WriteFailedSeeds writes the seed of a test of each failed stage, and how to repeat it. That is
 // the first test that is not valid, or else the last.
-func writeFailedSeeds(w io.Writer, stages []stageGrade) {
+func (stages Grades) WriteFailedSeeds(w io.Writer) {
 	for _, s := range stages {
 		if s.Passed && !s.failed() || len(s.Tests) == 0 {
 			continue
 		}
 		t := s.Tests[len(s.Tests)-1]
-		if i := slices.IndexFunc(s.Tests, testGrade.failed); i >= 0 {
+		if i := slices.IndexFunc(s.Tests, TestGrade.failed); i >= 0 {
 			t = s.Tests[i]
 		}
 		_, _ = fmt.Fprintf(w, "%s did not pass with seed %d. Repeat: %s\n",
@@ -195,8 +199,8 @@ func writeFailedSeeds(w io.Writer, stages []stageGrade) {
 	}
 }
 
-// worstOf returns the worst verdict of the stages.
-func worstOf(stages []stageGrade) checker.Verdict {
+// Verdict returns the worst verdict of the stages.
+func (stages Grades) Verdict() checker.Verdict {
 	verdict := checker.Valid
 	for _, s := range stages {
 		verdict = checker.Worse(verdict, s.verdict)
@@ -204,7 +208,7 @@ func worstOf(stages []stageGrade) checker.Verdict {
 	return verdict
 }
 
-func countPassed(stages []stageGrade) (n int) {
+func (stages Grades) countPassed() (n int) {
 	for _, s := range stages {
 		if s.Passed {
 			n++
@@ -213,33 +217,13 @@ func countPassed(stages []stageGrade) (n int) {
 	return n
 }
 
-// writeGrades writes the document of --json. end is the error that the command ends with, if any.
-func writeGrades(w io.Writer, stages []stageGrade, end error) error {
-	doc := grades{Stages: append([]stageGrade{}, stages...)}
-	doc.ExitCode, doc.Error = describeExit(end)
+// WriteJSON writes the document of --json. end is the error that the command ends with, if any.
+func (stages Grades) WriteJSON(w io.Writer, end error) error {
+	doc := document{Stages: append([]Stage{}, stages...)}
+	doc.ExitCode, doc.Error = exit.Describe(end)
 	if len(stages) > 0 {
 		doc.Campaign = stages[0].campaign
 	}
-	doc.Passed = doc.Error == "" && countPassed(stages) == len(stages)
-	return writeDocument(w, doc)
-}
-
-// describeExit returns the exit code of a command that ends with an error or nil, and its message.
-func describeExit(end error) (code int, message string) {
-	if end == nil {
-		return ExitValid, ""
-	}
-	exit := &cli.ExitError{Code: ExitCrashed, Err: end}
-	errors.As(end, &exit)
-	if exit.Err == nil {
-		return exit.Code, ""
-	}
-	return exit.Code, exit.Err.Error()
-}
-
-func writeDocument(w io.Writer, document any) error {
-	encoder := json.NewEncoder(w)
-	encoder.SetIndent("", "  ")
-	encoder.SetEscapeHTML(false)
-	return encoder.Encode(document)
+	doc.Passed = doc.Error == "" && stages.countPassed() == len(stages)
+	return exit.WriteJSON(w, doc)
 }

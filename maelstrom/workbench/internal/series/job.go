@@ -1,66 +1,148 @@
-package workbench
+package series
 
 import (
+	"cmp"
+	"context"
+	"io"
 	"slices"
 
-	"github.com/alecthomas/kong"
-
+	"maelraft/maelstrom/cli"
+	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/internal/course"
+	"maelraft/maelstrom/workbench/internal/judge"
+	"maelraft/maelstrom/workbench/internal/options"
+	"maelraft/maelstrom/workbench/internal/run"
+	"maelraft/maelstrom/workbench/report"
 )
 
-// This file validates the command line of maelraft test. Some defaults depend on other flags, and
-// kong calls Validate of the embedded Options on a copy that knows nothing of them. A method of
-// TestCommand cannot hide that one from kong, so two hooks redirect it while kong parses.
-
-// BeforeApply makes Validate check the options with their defaults, and keep the plan that it
-// reads. kong calls it.
-func (t *TestCommand) BeforeApply(command *kong.Context) error {
-	t.parsing = &parsing{validate: func(o Options) error {
-		t.readFaultPlan()
-		typed := *t
-		typed.Options, typed.planned = o, t.planned
-		return typed.validateFlags(given(command))
-	}}
-	return nil
+// Job is what one call of maelraft test asks for.
+type Job struct {
+	options.Request
+	// Given lists the flags that the user has typed, such as "--rate". They override a challenge.
+	Given []string
+	// Challenge, Seeds and Parallel are the flags of these names.
+	Challenge, Seeds string
+	Parallel         int
+	// Runner runs each test. It is [Test], except in the tests of the bench.
+	Runner Runner
 }
 
-// AfterApply undoes BeforeApply. kong calls it.
-func (t *TestCommand) AfterApply() error {
-	if t.parsing != nil {
-		t.parsing.validate, t.parsing = nil, nil
+// Runner runs one test, and writes its report.
+type Runner func(context.Context, options.Request, io.Writer) (judge.Result, error)
+
+// Test resolves a request, and runs its test.
+func Test(ctx context.Context, o options.Request, text io.Writer) (judge.Result, error) {
+	t, err := o.Resolve()
+	if err != nil {
+		return judge.Result{}, err
 	}
-	return nil
+	return run.Test(ctx, t, text)
 }
 
-// validateFlags checks the options with which the tests will run. The plan must have been read.
-func (t TestCommand) validateFlags(given []string) error {
-	if t.Challenge == "" {
-		return t.withDefaults(given).validate()
+// Sequence runs up to o.TestCount tests with consecutive seeds, until one is not valid. An error
+// belongs to the last result.
+func (run Runner) Sequence(
+	ctx context.Context, o options.Request, text io.Writer,
+) ([]judge.Result, error) {
+	var results []judge.Result
+	for range o.TestCount {
+		result, err := run(ctx, o, text)
+		results = append(results, result)
+		if err != nil || result.Verdict != checker.Valid {
+			return results, err
+		}
+		o.Seed = result.Seed + 1
 	}
-	t.NemesisPlan = "" // grade refuses it, whatever it contains
-	if t.validate() == nil {
+	return results, nil
+}
+
+// Run runs the challenge, the campaign or the plain tests that a command line selects.
+func (j Job) Run(ctx context.Context, text io.Writer) (Grades, error) {
+	if err := j.prepare(); err != nil {
+		return nil, err
+	}
+	if j.Challenge != "" {
+		return j.RunChallenge(ctx, text)
+	}
+	j.nameWorkload(text)
+	if j.Seeds != "" {
+		return j.runCampaign(ctx, text)
+	}
+	results, err := j.Runner.Sequence(ctx, j.Request, text)
+	return Grades{plainGrade(j.Workload, results, err)}, err
+}
+
+// RunChallenge is Run for a Go program: it adds none of the defaults of the command line.
+func (j Job) RunChallenge(ctx context.Context, text io.Writer) (Grades, error) {
+	x := challengeRunner{j.ReadPlanOfProgram(), j.Given, j.Runner}
+	return x.grade(ctx, j.Challenge, text)
+}
+
+// prepare rejects flags that do not fit together, and fills in the defaults.
+func (j *Job) prepare() error {
+	switch {
+	case j.NemesisPlan == "" && slices.Contains(j.Given, "--nemesis-plan"):
+		return &options.Error{Option: "--nemesis-plan", Why: "it needs the name of a file"}
+	case j.Challenge != "" && j.NemesisPlan != "":
+		return j.RefuseWithPlan("--challenge")
+	case j.Challenge != "" && j.Bin == "":
+		return &options.Error{
+			Option: "--challenge " + j.Challenge,
+			Why:    "--bin must say which program is to be tested",
+		}
+	}
+	// A program with its own parser may have changed the options since they were parsed.
+	j.Request = j.ReadPlan()
+	if err := j.Validate(); err != nil {
+		return cli.BadArguments(err)
+	}
+	if err := cmp.Or(options.RefuseStray(j.NodeArgs), j.validateCampaign()); err != nil {
+		return err
+	}
+	return j.useDefaults()
+}
+
+// useDefaults fills in the flags whose defaults depend on other flags.
+func (j *Job) useDefaults() (err error) {
+	if j.Challenge == "" {
+		j.Request = j.WithDefaults(j.Given)
+	}
+	j.Request, err = j.WithDefaultNode()
+	return err
+}
+
+// Validate checks the flags with the defaults of their tests. The plan must have been read.
+func (j Job) Validate() error {
+	if j.Challenge == "" {
+		return j.WithDefaults(j.Given).Validate()
+	}
+	j.NemesisPlan = "" // prepare refuses it, whatever it contains
+	if j.Request.Validate() == nil {
 		return nil // challengeRunner names the challenge if its options conflict with a flag
 	}
-	return t.withChallengeDefaults(given).validate()
+	return j.withChallengeDefaults().Validate()
 }
 
-// withDefaults returns the options with the defaults that depend on --scenario and on the plan.
-func (t TestCommand) withDefaults(given []string) Options {
-	if t.NemesisPlan != "" && !slices.Contains(given, "--time-limit") {
-		t.TimeLimit = t.secondsForPlan()
-	}
-	t.useScenarioDefaults(given)
-	return t.Options
-}
-
-// withChallengeDefaults returns the options with the defaults of the first selected challenge. It
+// withChallengeDefaults returns the request with the defaults of the first selected challenge. It
 // keeps each flag that was given, so that a wrong value is refused even if a test ignores it.
-func (t TestCommand) withChallengeDefaults(given []string) Options {
-	if chosen, err := findChallenges(t.Challenge); err == nil {
-		return chosen[0].apply(t.Options, given)[0]
+func (j Job) withChallengeDefaults() options.Request {
+	if chosen, err := findChallenges(j.Challenge); err == nil {
+		return chosen[0].apply(j.Request, j.Given)[0]
 	}
-	if len(course.Find(t.Challenge)) > 0 {
-		return with(t.Options, Options{NodeCount: scenarioNodes}, given...)
+	if len(course.Find(j.Challenge)) > 0 {
+		return j.With(flags{NodeCount: options.ScenarioNodes}, j.Given...)
 	}
-	return DefaultOptions() // challengeRunner refuses the name
+	return plain() // challengeRunner refuses the name
+}
+
+// plain returns the request of maelraft test without flags.
+func plain() options.Request { return options.Request{Flags: options.Default()} }
+
+// nameWorkload tells a user who has named no workload which one runs.
+func (j Job) nameWorkload(text io.Writer) {
+	isUnnamed := slices.Contains(j.Given, "--bin") && !slices.Contains(j.Given, "--workload")
+	if isUnnamed && !j.Quiet && j.Scenario == "" {
+		report.NewPrinter(text, false).Say(
+			"No -w given: testing %s. maelraft help lists the other workloads.", j.Workload)
+	}
 }

@@ -1,11 +1,12 @@
-package workbench
+package series
 
 import (
 	"path/filepath"
 	"time"
 
+	"maelraft/maelstrom/workbench/internal/check"
 	"maelraft/maelstrom/workbench/internal/diagnosis"
-	"maelraft/maelstrom/workbench/network"
+	"maelraft/maelstrom/workbench/internal/store"
 )
 
 // latencyTarget returns the target for a quantile of the latencies, which the checker calls figure.
@@ -26,13 +27,12 @@ func (s score) adviseOnLatency() string {
 			missed = append(missed, diagnosis.LatencyTarget{Figure: t.latency, Below: below})
 		}
 	}
-	if len(missed) == 0 || len(r.Options.Cluster) > 0 { // its journal lacks the nodes' messages
+	if len(missed) == 0 || r.Test.Nodes.Cluster != nil { // its journal lacks the nodes' messages
 		return ""
 	}
-	stored, err := readInput(filepath.Join(r.Store, historyFile), CheckOptions{})
+	h, _, err := check.Read(filepath.Join(r.Store, store.HistoryFile))
 	if err != nil {
 		return "" // the test has already warned that it could not store its history
 	}
-	delay := network.Delay{Mean: r.Options.meanLatency(), Dist: r.Options.LatencyDist}
-	return diagnosis.AdviseOnLatency(r.Store, stored.history, delay, missed)
+	return diagnosis.AdviseOnLatency(r.Store, h, r.Test.Faults.Delay, missed)
 }

@@ -1,4 +1,4 @@
-package workbench
+package series
 
 import (
 	"context"
@@ -6,13 +6,10 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"strings"
 
-	"maelraft/maelstrom/internal/base/printable"
-	"maelraft/maelstrom/internal/base/signals"
-	"maelraft/maelstrom/internal/base/suggest"
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/internal/course"
+	"maelraft/maelstrom/workbench/internal/options"
 	"maelraft/maelstrom/workbench/internal/scenario"
 	"maelraft/maelstrom/workbench/report"
 )
@@ -26,90 +23,38 @@ const (
 	lessonTests   = 4
 )
 
-// LearnCommand is the command line of maelraft learn.
-type LearnCommand struct {
-	Lesson string `arg:"" optional:"" help:"The lesson. Without one, the lessons are listed."`
-	Store  string `help:"Directory for the lesson's page and the files of its test." default:"store" placeholder:"DIR"`
-	Seed   uint64 `help:"Seed for the choice of nodes. Default: a random one, as with 0." default:"0"`
-}
-
-// Run runs a lesson, or lists the lessons. kong calls it.
-func (c LearnCommand) Run() error {
-	if c.Lesson == "" {
-		return writeLessons(os.Stdout)
-	}
-	lesson, err := findLesson(c.Lesson)
-	if err != nil {
-		return withExitCode(err)
-	}
-	o := lessonOptions(lesson)
-	o.Store, o.Seed = c.Store, c.Seed
-	if o.Bin, err = os.Executable(); err != nil {
-		return err
-	}
-	ctx, stop := signals.Attended()
-	defer stop()
-	report.NewPrinter(os.Stderr, false).Say("%s: running %d nodes for this lesson ...",
-		lesson.Title, lessonNodes)
-	page, err := teach(ctx, lesson, o, Run, os.Stderr)
-	if err != nil {
-		return err
-	}
-	fmt.Fprintln(os.Stderr, "Open this page in a browser:")
-	_, err = fmt.Println(page)
-	return err
-}
-
-func writeLessons(w io.Writer) error {
-	b := &strings.Builder{}
-	fmt.Fprintln(b, "maelraft learn NAME runs a Raft cluster, and writes a page that replays it:")
-	for _, l := range course.Lessons {
-		fmt.Fprintf(b, "  %-16s  %s\n", l.Name, l.Title)
-	}
-	fmt.Fprintln(b, "To implement Raft yourself, see 'maelraft help raft'.")
-	return printable.Print(w, b.String())
-}
-
-func findLesson(name string) (course.Lesson, error) {
-	lesson, found := course.FindLesson(name)
-	if found {
-		return lesson, nil
-	}
-	var names []string
-	for _, l := range course.Lessons {
-		names = append(names, l.Name)
-	}
-	why := "unknown lesson" + suggest.DidYouMean(name, names)
-	return lesson, &OptionError{Option: "learn " + name, Why: why + "; the lessons are " + strings.Join(names, ", ")}
-}
-
 // lessonOptions returns the options of a lesson's test, without the program.
-func lessonOptions(l course.Lesson) Options {
-	o := with(DefaultOptions(), Options{
-		Raft: true, Scenario: l.Scenario, NodeCount: lessonNodes, WatchLeader: watchOff,
+func lessonOptions(l course.Lesson) options.Request {
+	o := plain().With(flags{
+		Raft: true, Scenario: l.Scenario, NodeCount: lessonNodes, WatchLeader: options.WatchOff,
 		Latency: int(course.Latency.Milliseconds()), TimeLimit: lessonSeconds,
 		NodeArgs: append([]string{"minimal", "--slow"}, l.NodeFlags...),
 	})
 	if l.Scenario == scenario.Compaction.Name {
 		// The minimal node has no snapshots. No Raft message announces a compaction, so the player
 		// needs the status replies.
-		o.NodeArgs, o.WatchLeader = append([]string{"node"}, l.NodeFlags...), watchOn
-		o.caller.scenario = &scenario.Compaction
+		o.NodeArgs, o.WatchLeader = append([]string{"node"}, l.NodeFlags...), options.WatchOn
+		o.Added.Scenario = &scenario.Compaction
 	}
-	if selected, err := o.selectScenarios(); err == nil && !selected[0].Clients {
+	if !o.Preview().Load.Scenarios[0].Clients {
 		o.Rate = 0 // client requests would only distract
 	}
-	o.caller.isLesson = true
-	o.caller.narrate = func(s report.Story) report.Story { return narrate(l, s) }
+	o.Added.IsLesson = true
+	o.Added.Narrate = func(s report.Story) report.Story { return narrate(l, s) }
 	return o
 }
 
-// teach repeats a lesson's test until all that the captions describe has happened, and returns the
-// path of that test's page.
-func teach(
-	ctx context.Context, l course.Lesson, o Options,
-	run func(context.Context, Options, io.Writer) (Result, error), progress io.Writer,
+// Teach repeats a lesson's test until all that the captions describe has happened, and returns the
+// path of that test's page. root is the store.
+func (run Runner) Teach(
+	ctx context.Context, l course.Lesson, root string, seed uint64, progress io.Writer,
 ) (page string, err error) {
+	o, out := lessonOptions(l), report.NewPrinter(progress, false)
+	o.Store, o.Seed = root, seed
+	if o.Bin, err = os.Executable(); err != nil {
+		return "", err
+	}
+	out.Say("%s: running %d nodes for this lesson ...", l.Title, lessonNodes)
 	for test := 1; ; test++ {
 		r, err := run(ctx, o, io.Discard)
 		if ctx.Err() != nil {
@@ -129,7 +74,7 @@ func teach(
 		if test == lessonTests {
 			return "", fmt.Errorf("no lesson after %d tests (is the machine busy?): %w", test, err)
 		}
-		report.NewPrinter(progress, false).Say("Trying again: %v", err)
+		out.Say("Trying again: %v", err)
 		o.Seed = r.Seed + 1
 	}
 }

@@ -1,13 +1,16 @@
-package workbench
+package series
 
 import (
 	"context"
 	"io"
+	"os"
+	"path/filepath"
 	"testing"
-	"time"
 
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/internal/course"
+	"maelraft/maelstrom/workbench/internal/judge"
+	"maelraft/maelstrom/workbench/internal/options"
 	"maelraft/maelstrom/workbench/report"
 )
 
@@ -22,40 +25,25 @@ func TestLessonOptionsAreValid(t *testing.T) {
 func TestLessonIsRepeatedUntilReached(t *testing.T) {
 	lesson := course.Lesson{Title: "Title", Scenario: "election", Notes: []course.Note{{}}}
 	dir := t.TempDir()
-	writeFile(t, dir, report.PageFile, "")
+	if err := os.WriteFile(filepath.Join(dir, report.PageFile), nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
 	for _, needed := range []int{1, lessonTests, lessonTests + 1} {
 		tests := 0
-		run := func(_ context.Context, o Options, _ io.Writer) (r Result, _ error) {
+		run := func(_ context.Context, o options.Request, _ io.Writer) (r judge.Result, _ error) {
 			tests++
 			reached := tests == needed
 			r.Verdict, r.Store = checker.Valid, dir
 			r.Scenarios = []report.Scenario{{Name: "election", Reached: reached, Steps: make([]report.ScenarioStep, 1)}}
-			story := o.caller.narrate(report.Story{Result: r.Result})
+			story := o.Added.Narrate(report.Story{Result: r.Result})
 			if (story.Lesson != "") != reached || (story.Captions != nil) != reached {
 				t.Errorf("reached is %v, but the page has %q and %v", reached, story.Lesson, story.Captions)
 			}
 			return r, nil
 		}
-		page, err := teach(t.Context(), lesson, lessonOptions(lesson), run, io.Discard)
+		page, err := Runner(run).Teach(t.Context(), lesson, dir, 1, io.Discard)
 		if want := needed <= lessonTests; (err == nil) != want || (page != "") != want || tests != min(needed, lessonTests) {
 			t.Errorf("reached in test %d: got %q and %v after %d tests", needed, page, err, tests)
-		}
-	}
-}
-
-// Without pauses, the first two steps of the election would have the same virtual time.
-func TestLessonPausesAtEachStep(t *testing.T) {
-	lesson, _ := course.FindLesson("election")
-	o, toy := lessonOptions(lesson), toyOptions(t, 0)
-	o.Bin, o.Store, o.NodeArgs, o.Seed = toy.Bin, toy.Store, nil, 1
-	r := runScenarios(t, o, launchPlainRaft("", time.Second, 1))
-	captions, err := lesson.Captions(r.Scenarios)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for i, c := range captions[1:] {
-		if gap := c.At - captions[i].At; gap < course.Latency {
-			t.Errorf("only %v before %q", gap, c.Text)
 		}
 	}
 }
@@ -64,10 +52,10 @@ func TestLessonPausesAtEachStep(t *testing.T) {
 func TestOnlyTheLessonPlaysCompaction(t *testing.T) {
 	lesson, _ := course.FindLesson("snapshot")
 	o := lessonOptions(lesson)
-	if selected, err := o.selectScenarios(); err != nil || selected[0].Name != lesson.Scenario {
-		t.Errorf("the lesson selects %v, %v", selected, err)
+	if selected := o.Preview().Load.Scenarios; selected[0].Name != lesson.Scenario {
+		t.Errorf("the lesson selects %v", selected)
 	}
-	o.caller = caller{}
+	o.Added = options.Additions{}
 	if o.Validate() == nil {
 		t.Errorf("--scenario %s is valid", o.Scenario)
 	}

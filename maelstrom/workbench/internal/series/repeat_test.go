@@ -1,7 +1,8 @@
-package workbench
+package series
 
 import (
 	"os"
+	"os/exec"
 	"reflect"
 	"slices"
 	"strings"
@@ -9,10 +10,11 @@ import (
 
 	"maelraft/maelstrom/cli"
 	"maelraft/maelstrom/workbench/internal/course"
-	"maelraft/maelstrom/workbench/internal/virtual"
+	"maelraft/maelstrom/workbench/internal/options"
+	"maelraft/maelstrom/workbench/internal/shell"
 )
 
-// otherValues has values besides the default for each flag of Options that needs particular ones.
+// otherValues has values besides the default for each flag that needs particular ones.
 var otherValues = map[string][]string{
 	"--workload": {"kafka"}, "--topology": {"line"}, "--consistency-models": {"read-committed"},
 	"--concurrency": {"1n", "4n"}, "--latency-dist": {"uniform"}, "--nemesis": {"kill", "partition"},
@@ -21,24 +23,24 @@ var otherValues = map[string][]string{
 	"--cluster": {"127.0.0.1:1"}, "--bin": {"SELF"},
 }
 
-// everyFlag returns each flag of Options with its default, and with other values.
+// everyFlag returns each flag with its default, and with other values.
 func everyFlag() []string {
 	all := []string{"-- --data-dir d/{node}", "-- --workload kafka"}
-	defaults := reflect.ValueOf(DefaultOptions())
-	for _, field := range reflect.VisibleFields(defaults.Type()) {
-		if !field.IsExported() || field.Name == "NodeArgs" {
+	defaults := options.Default()
+	for _, flag := range cli.NewParser("test", &defaults).Model.Flags {
+		if flag.Name == "help" || flag.Name == "version" {
 			continue
 		}
-		name := flagName(field)
-		if field.Type.Kind() != reflect.Slice {
-			all = append(all, flagText(name, defaults.FieldByIndex(field.Index).Interface()))
+		name, kind := "--"+flag.Name, flag.Target.Kind()
+		if kind != reflect.Slice {
+			all = append(all, shell.Flag(name, flag.Target.Interface()))
 		}
 		values := otherValues[name]
-		if values == nil && field.Type.Kind() != reflect.Bool {
+		if values == nil && kind != reflect.Bool {
 			values = []string{"7"}
 		}
 		for _, value := range values {
-			all = append(all, flagText(name, value))
+			all = append(all, shell.Flag(name, value))
 		}
 	}
 	return all
@@ -47,7 +49,7 @@ func everyFlag() []string {
 // wordsOf splits a command line in which only the executable, or SELF for it, may contain spaces.
 func wordsOf(line string) []string {
 	self, _ := os.Executable()
-	words := strings.Fields(strings.ReplaceAll(line, shellQuote(self), "SELF"))
+	words := strings.Fields(strings.ReplaceAll(line, shell.Quote(self), "SELF"))
 	for i, word := range words {
 		words[i] = strings.NewReplacer("SELF", self, "'", "").Replace(word)
 	}
@@ -58,36 +60,34 @@ func wordsOf(line string) []string {
 type selection struct {
 	seeds    string
 	parallel int
-	tests    []Options
+	tests    []options.Request
 }
 
 // selector returns a function that interprets a command line of maelraft test, and also returns
 // every command that its output may offer to repeat it.
 func selector() func(line string) (selection, []string, error) {
-	var c TestCommand
-	parser := cli.NewParser("test", &c)
+	parse := parser()
 	return func(line string) (s selection, repeats []string, err error) {
-		c = TestCommand{}
-		parsed, err := parser.Parse(wordsOf(line)[2:])
+		j, err := parse(wordsOf(line)[2:])
+		if err == nil {
+			err = j.useDefaults()
+		}
 		if err != nil {
 			return s, nil, err
 		}
-		if err := c.useDefaults(given(parsed)); err != nil {
-			return s, nil, err
+		s = selection{j.Seeds, j.Parallel, []options.Request{j.Request}}
+		if j.Seeds != "" {
+			return s, []string{j.campaignCommand()}, nil
 		}
-		s = selection{c.Seeds, c.Parallel, []Options{c.Options}}
-		if c.Seeds != "" {
-			return s, []string{c.campaignCommand()}, nil
-		}
-		x := challengeRunner{opts: c.Options, given: given(parsed)}
-		if stages := course.Find(c.Challenge); len(stages) > 0 {
-			s.tests, repeats = x.stageTests(stages[0]), []string{x.command(c.Challenge)}
-		} else if chosen, err := findChallenges(c.Challenge); err == nil {
-			s.tests, repeats = chosen[0].tests(x.opts, x.given), []string{x.command(c.Challenge)}
+		x := challengeRunner{opts: j.Request, given: j.Given}
+		if stages := course.Find(j.Challenge); len(stages) > 0 {
+			s.tests, repeats = x.stageTests(stages[0]), []string{x.command(j.Challenge)}
+		} else if chosen, err := findChallenges(j.Challenge); err == nil {
+			s.tests, repeats = chosen[0].tests(x.opts, x.given), []string{x.command(j.Challenge)}
 		}
 		for i := range s.tests {
-			repeats = append(repeats, commandLine(s.tests[i]))
-			s.tests[i].caller = caller{}
+			repeats = append(repeats, s.tests[i].Command())
+			s.tests[i].Added = options.Additions{}
 		}
 		return s, slices.Compact(repeats), nil
 	}
@@ -128,40 +128,42 @@ func TestRepeatSelectsTheSameTests(t *testing.T) {
 
 func TestRepeatOfMaelstromSelectsTheSameTest(t *testing.T) {
 	t.Parallel()
+	parseMaelstrom := func(words []string) (options.Request, error) {
+		var flags options.MaelstromFlags
+		if _, err := cli.NewParser("test", &flags).Parse(words); err != nil {
+			return options.Request{}, err
+		}
+		return flags.Request()
+	}
 	for _, flag := range append(everyFlag(), "-n a -n b") {
 		want, err := parseMaelstrom(wordsOf("--bin SELF --concurrency 2n " + flag))
 		if err != nil || want.Bin == "" {
 			continue // Maelstrom lacks the flag, or no test runs
 		}
-		repeat := commandLine(want)
+		repeat := want.Command()
 		if got, err := parseMaelstrom(wordsOf(repeat)[3:]); err != nil || !reflect.DeepEqual(got, want) {
 			t.Errorf("%s is not repeated by %s (error: %v)", flag, repeat, err)
 		}
 	}
 }
 
-func TestReplaySelectsTheSameProgram(t *testing.T) {
+// A shell and the parser turn the command back into the same options.
+func TestCommandRepeatsOptions(t *testing.T) {
 	t.Parallel()
-	selected := func(line string) virtual.Config {
-		var c ReplayCommand
-		if _, err := cli.NewParser("replay", &c).Parse(wordsOf(line)); err != nil {
-			t.Fatal(err)
-		}
-		program, err := c.Output.program(c.Bin, c.DataFlag, c.RaftNames, nil)
-		if err != nil {
-			t.Fatal(err)
-		}
-		program.Args = c.NodeArgs
-		return program
+	if _, err := exec.LookPath("sh"); err != nil {
+		t.Skip(err)
 	}
-	for _, bin := range []string{"", "--bin SELF "} {
-		for _, flag := range []string{
-			"", "--data-flag=--data-dir", "--data-flag=--state", "--raft-names epoch=term", "-- -x",
-		} {
-			want := selected("run " + bin + flag)
-			if replay := programCommand("run", want); !reflect.DeepEqual(selected(replay), want) {
-				t.Errorf("%s is not repeated by %s", bin+flag, replay)
-			}
-		}
+	want := plain()
+	want.Seed, want.DataFlag, want.RunFlag, want.Store = 9, "--data-dir", "-r", "it's $HOME/*"
+	want.NodeArgs = []string{"--x", "a  b", `"\`, "~", "`id`"}
+	line := shell.ProgramOf("my bin/maelraft").Pasteable(want.Command())
+	out, err := exec.Command("sh", "-c", `printf '%s\n' `+line).Output()
+	words := strings.Split(strings.TrimSuffix(string(out), "\n"), "\n")
+	if err != nil || words[0] != "my bin/maelraft" {
+		t.Fatalf("%s: %q, %v", line, words, err)
+	}
+	got, err := parser()(words[2:])
+	if err != nil || !reflect.DeepEqual(got.Request, want) {
+		t.Errorf("%s: %v\n got %+v\nwant %+v", line, err, got.Request, want)
 	}
 }

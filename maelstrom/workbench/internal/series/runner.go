@@ -1,4 +1,4 @@
-package workbench
+package series
 
 import (
 	"context"
@@ -15,36 +15,22 @@ import (
 	"maelraft/maelstrom/internal/base/printable"
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/internal/course"
+	"maelraft/maelstrom/workbench/internal/judge"
+	"maelraft/maelstrom/workbench/internal/options"
 	"maelraft/maelstrom/workbench/internal/resultfile"
+	"maelraft/maelstrom/workbench/internal/store"
 	"maelraft/maelstrom/workbench/report"
 )
 
-// RunChallenge runs the tests of one challenge, or of all, and reports the result of each target. A
-// challenge overrides opts with its own options, except for the flags listed in given, such as
-// "--rate". The name may also be that of the Raft course or of one of its stages. RunChallenge
-// returns an exit code, which is meaningless if the error is not nil.
-func RunChallenge(
-	ctx context.Context, name string, opts Options, given []string, stdout io.Writer,
-) (int, error) {
-	opts.readFaultPlanOfProgram() // for all tests
-	x := challengeRunner{opts, given, Run}
-	return x.runChallenges(ctx, name, stdout)
-}
-
 // challengeRunner runs challenges against a program.
 type challengeRunner struct {
-	opts  Options
+	opts  options.Request
 	given []string
-	run   func(context.Context, Options, io.Writer) (Result, error)
-}
-
-func (x challengeRunner) runChallenges(ctx context.Context, name string, stdout io.Writer) (int, error) {
-	stages, err := x.grade(ctx, name, stdout)
-	return exitCode(worstOf(stages)), err
+	run   Runner
 }
 
 // grade runs what a name selects, and returns the grades of the stages that it has started.
-func (x challengeRunner) grade(ctx context.Context, name string, stdout io.Writer) ([]stageGrade, error) {
+func (x challengeRunner) grade(ctx context.Context, name string, stdout io.Writer) (Grades, error) {
 	if err := x.refuse("--challenge", "--workload", "--test-count"); err != nil {
 		return nil, err
 	}
@@ -57,8 +43,8 @@ func (x challengeRunner) grade(ctx context.Context, name string, stdout io.Write
 	}
 	for _, c := range chosen {
 		for _, o := range c.tests(x.opts, x.given) {
-			if err := o.validate(); err != nil {
-				return nil, &OptionError{Option: "--challenge " + c.name, Why: err.Error()}
+			if err := o.Validate(); err != nil {
+				return nil, &options.Error{Option: "--challenge " + c.name, Why: err.Error()}
 			}
 		}
 	}
@@ -69,16 +55,16 @@ func (x challengeRunner) grade(ctx context.Context, name string, stdout io.Write
 }
 
 // one runs a challenge, and prints its tests, its scorecard and the answer.
-func (x challengeRunner) one(ctx context.Context, c challenge, stdout io.Writer) ([]stageGrade, error) {
+func (x challengeRunner) one(ctx context.Context, c challenge, stdout io.Writer) (Grades, error) {
 	tell := stdout
 	if x.opts.Quiet {
 		tell = io.Discard
 	}
 	s, out := x.try(ctx, c, tell), report.NewPrinter(tell, false)
-	linkFailure(x.opts.Store, s.answer())
+	store.LinkFailure(x.opts.Store, s.answer())
 	switch {
 	case s.err != nil && s.aborted.Store != "":
-		x.opts.caller.fail(s.err)
+		x.opts.Added.Fail(s.err)
 		out.Answer(s.answer())
 	case s.err != nil:
 	case x.opts.Quiet:
@@ -87,14 +73,14 @@ func (x challengeRunner) one(ctx context.Context, c challenge, stdout io.Writer)
 		s.err = printable.Print(stdout, s.card(out.Brief()))
 		out.Answer(s.answer())
 	}
-	return []stageGrade{s.grade()}, s.err
+	return []Stage{s.grade()}, s.err
 }
 
 // refuse returns an error if the user has given one of the flags, which conflict with what.
 func (x challengeRunner) refuse(what string, flags ...string) error {
 	for _, flag := range flags {
 		if slices.Contains(x.given, flag) {
-			return &OptionError{Option: flag, Why: "cannot be combined with " + what}
+			return &options.Error{Option: flag, Why: "cannot be combined with " + what}
 		}
 	}
 	return nil
@@ -102,10 +88,10 @@ func (x challengeRunner) refuse(what string, flags ...string) error {
 
 // all runs several challenges and prints one line for each. An error in one challenge does not stop
 // the others.
-func (x challengeRunner) all(ctx context.Context, chosen []challenge, stdout io.Writer) ([]stageGrade, error) {
+func (x challengeRunner) all(ctx context.Context, chosen []challenge, stdout io.Writer) (Grades, error) {
 	out := report.NewPrinter(stdout, x.opts.Quiet)
 	out.Say("%s", x.estimate(chosen))
-	var stages []stageGrade
+	var stages []Stage
 	for _, c := range chosen {
 		c.baseline = "" // the baseline would be the same program
 		name := fmt.Sprintf("%-3s %-38s", c.name, c.about)
@@ -130,12 +116,12 @@ func (x challengeRunner) all(ctx context.Context, chosen []challenge, stdout io.
 			out.Say("%s %s\n      %s", name, s.state(), s.answer().Finding.Summary())
 		}
 		g := s.grade()
-		if g.answer = s.answer(); !g.failed() {
-			g.answer.Notes = nil // the answer for all challenges has no room for them
+		if !g.failed() {
+			g.Answer.Notes = nil // the answer for all challenges has no room for them
 		}
 		stages = append(stages, g)
 	}
-	passed := slices.DeleteFunc(slices.Clone(stages), stageGrade.failed)
+	passed := slices.DeleteFunc(slices.Clone(stages), Stage.failed)
 	count := fmt.Sprintf("%d of %d passed. For details, run one with --challenge NAME.",
 		len(passed), len(chosen))
 	return stages, x.conclude(stdout, allChallenges, stages, count)
@@ -147,8 +133,9 @@ func (x challengeRunner) estimate(chosen []challenge) string {
 	for _, c := range chosen {
 		for _, o := range c.tests(x.opts, x.given) {
 			tests++
-			sum += seconds(o.TimeLimit) + newWorkload(o, 1).settle
-			if cut := o.lastCut(); cut != nil {
+			t := o.Preview()
+			sum += t.Load.TimeLimit + t.Load.Settle
+			if cut := t.Faults.LastCut; cut != nil {
 				sum += cut.Outlasts
 			}
 		}
@@ -158,8 +145,8 @@ func (x challengeRunner) estimate(chosen []challenge) string {
 }
 
 // latest returns the statistics of the latest valid test of a challenge in the store, or nil.
-func (x challengeRunner) latest(c challenge) *Result {
-	files, _ := filepath.Glob(filepath.Join(x.opts.Store, c.options.Workload, "*", resultsFile)) // sorted by time
+func (x challengeRunner) latest(c challenge) *judge.Result {
+	files, _ := filepath.Glob(filepath.Join(x.opts.Store, c.options.Workload, "*", resultfile.Name)) // sorted by time
 	for _, file := range slices.Backward(files) {
 		text, err := os.ReadFile(file)
 		if err != nil {
@@ -169,8 +156,8 @@ func (x challengeRunner) latest(c challenge) *Result {
 		if err != nil || r.Challenge != c.name {
 			continue
 		}
-		if gradedVerdict(r.Official, r.Causes) == checker.Valid {
-			return &Result{Result: report.Result{Figures: r.Figures}}
+		if judge.GradedVerdict(r.Official, r.Causes) == checker.Valid {
+			return &judge.Result{Result: report.Result{Figures: r.Figures}}
 		}
 	}
 	return nil
@@ -183,9 +170,10 @@ func (x challengeRunner) try(ctx context.Context, c challenge, stdout io.Writer)
 		baseline, _ := findChallenges(c.baseline) // the name is in the table
 		s.before = x.latest(baseline[0])
 	}
+	s.names = c.verdictNames(x.opts, x.given)
 	for _, o := range c.tests(x.opts, x.given) {
-		var r Result
-		o.caller.answers, o.caller.narrate = true, s.showMissed
+		var r judge.Result
+		o.Added.Answers, o.Added.Narrate = true, s.showMissed
 		r, s.err = x.run(ctx, o, stdout)
 		if s.err == nil && !accepted(r) {
 			s.err = context.Cause(ctx) // a test that the user has stopped has missed no target
@@ -207,9 +195,9 @@ func (x challengeRunner) try(ctx context.Context, c challenge, stdout io.Writer)
 // showMissed gives the page of a challenge's next test the verdict of the challenge, if the test is
 // valid and a target is missed.
 func (s score) showMissed(page report.Story) report.Story {
-	s.results = append(slices.Clone(s.results), Result{Result: page.Result})
+	s.results = append(slices.Clone(s.results), judge.Result{Result: page.Result})
 	if missed := s.missedTargets(); len(missed) > 0 && page.Result.Verdict == checker.Valid {
-		causes := missedCauses(missed, s.verdict())
+		causes := judge.MissedCauses(missed, s.verdict())
 		page.Result.Conclude(slices.Concat(causes, page.Result.Causes))
 	}
 	return page
@@ -224,7 +212,8 @@ func (s score) storeMissed() error {
 			continue
 		}
 		// A directory that no longer exists cannot be checked, so it needs no record.
-		if err := writeMissed(r.Store, missed); err != nil && !errors.Is(err, os.ErrNotExist) {
+		err := store.WriteMissed(r.Store, missed)
+		if err != nil && !errors.Is(err, os.ErrNotExist) {
 			return err
 		}
 	}
@@ -232,7 +221,7 @@ func (s score) storeMissed() error {
 }
 
 // missed returns the lines of resultfile.MissedFile: one for each check that is not passed.
-func (g stageGrade) missed() (lines []string) {
+func (g Stage) missed() (lines []string) {
 	for _, c := range g.Checks {
 		if !c.Passed {
 			line, _, _ := strings.Cut(c.String(), "\n")

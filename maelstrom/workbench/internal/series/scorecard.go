@@ -1,4 +1,4 @@
-package workbench
+package series
 
 import (
 	"fmt"
@@ -9,33 +9,40 @@ import (
 	"maelraft/maelstrom/internal/base/printable"
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/internal/course"
+	"maelraft/maelstrom/workbench/internal/judge"
 	"maelraft/maelstrom/workbench/report"
 )
 
+func gradedVerdict(r judge.Result) checker.Verdict {
+	return judge.GradedVerdict(r.Official, r.Causes)
+}
+
 // accepted reports whether a test passes by Maelstrom's rules. It includes correct histories on
 // which Maelstrom's analysis gives up.
-func accepted(r Result) bool {
-	official := r.gradedVerdict()
+func accepted(r judge.Result) bool {
+	official := gradedVerdict(r)
 	return official == checker.Valid || official == checker.Unknown && r.Strict == checker.Valid
 }
 
 // score has the tests of a challenge, from which its grade follows.
 type score struct {
 	challenge
-	results []Result // of its tests
-	before  *Result  // the result of the baseline challenge, or nil
-	err     error    // why a test has no result
-	aborted Result   // what that test has stored
-	advice  string   // on the missed targets, or ""
+	results []judge.Result // of its tests
+	names   []string       // of their verdicts
+	before  *judge.Result  // the result of the baseline challenge, or nil
+	err     error          // why a test has no result
+	aborted judge.Result   // what that test has stored
+	advice  string         // on the missed targets, or ""
 }
 
 // grade returns the grade of the challenge.
-func (s score) grade() stageGrade {
+func (s score) grade() Stage {
 	results := s.results
 	if s.err != nil {
 		results = append(slices.Clone(results), s.aborted)
 	}
 	g := newStageGrade(s.name, s.verdict(), s.checks(), results, s.err)
+	g.Answer = s.answer()
 	g.Passed = s.passed() // by Maelstrom's rules, while the exit code also follows the strict ones
 	return g
 }
@@ -46,7 +53,7 @@ func (s score) checks() course.Checks { return s.listChecks(false) }
 // listChecks implements checks. A brief list omits the reason for a verdict that is not accepted.
 func (s score) listChecks(brief bool) (checks course.Checks) {
 	for i, r := range s.results {
-		verdict := course.Check{Name: s.nameOf(i), Passed: accepted(r), Found: string(r.Official)}
+		verdict := course.Check{Name: s.names[i], Passed: accepted(r), Found: string(r.Official)}
 		if r.Verdict != r.Official {
 			verdict.Found += " by Maelstrom's rules"
 		}
@@ -54,8 +61,8 @@ func (s score) listChecks(brief bool) (checks course.Checks) {
 		case !verdict.Passed && brief:
 		case !verdict.Passed:
 			verdict.Found += ": " + whyOfficially(r)
-		case r.gradedVerdict() != r.Official:
-			verdict.Found = "valid in this run. " + r.leniencyNote()
+		case gradedVerdict(r) != r.Official:
+			verdict.Found = "valid in this run. " + r.LeniencyNote()
 		case r.Official == checker.Unknown:
 			verdict.Found = "valid, but Maelstrom's own analysis would give up on this history"
 		}
@@ -67,17 +74,6 @@ func (s score) listChecks(brief bool) (checks course.Checks) {
 		}
 	}
 	return checks
-}
-
-// nameOf returns the name of the verdict of the i-th test.
-func (s score) nameOf(i int) string {
-	switch o := s.results[i].Options; {
-	case o.caller.forDirtyWrites:
-		return "verdict of the test for dirty writes"
-	case i > 0:
-		return "verdict with --nemesis " + o.Nemesis
-	}
-	return "verdict"
 }
 
 // compare checks the first test against a target. A target without a limit has the baseline's value
@@ -126,7 +122,7 @@ const maxSteps = 3
 
 // why returns the first finding of a test in one line, with the start of its evidence. Later
 // findings may be consequences of the first; the report lists them.
-func why(r Result) string {
+func why(r judge.Result) string {
 	f := r.FirstFinding()
 	text := f.Summary()
 	if len(f.Evidence) > 0 {
@@ -137,7 +133,7 @@ func why(r Result) string {
 }
 
 // whyOfficially returns the reason why Maelstrom would not accept a test.
-func whyOfficially(r Result) string {
+func whyOfficially(r judge.Result) string {
 	switch {
 	case r.Checked.Official.Verdict == checker.Valid && len(r.OfficialReasons) > 0 &&
 		r.Checked.Strict.Verdict != checker.Valid:
@@ -152,18 +148,18 @@ func whyOfficially(r Result) string {
 func (s score) passed() bool { return s.err == nil && s.checks().Passed() }
 
 // isWorseStrictly reports whether the strict rules give a test a worse verdict than Maelstrom's.
-func isWorseStrictly(r Result) bool {
-	return checker.Worse(r.gradedVerdict(), r.Strict) != r.gradedVerdict()
+func isWorseStrictly(r judge.Result) bool {
+	return checker.Worse(gradedVerdict(r), r.Strict) != gradedVerdict(r)
 }
 
 // strictly returns the first test for which isWorseStrictly holds.
-func (s score) strictly() (Result, bool) {
+func (s score) strictly() (judge.Result, bool) {
 	for _, r := range s.results {
 		if isWorseStrictly(r) {
 			return r, true
 		}
 	}
-	return Result{}, false
+	return judge.Result{}, false
 }
 
 // verdict returns the worst verdict of the tests, or invalid if a target was missed.
@@ -193,7 +189,7 @@ func (s score) headline() string {
 	case s.verdict() == checker.Valid:
 	case s.passed():
 		state += " by the strict rules"
-	case !slices.ContainsFunc(s.results, func(r Result) bool { return !accepted(r) }):
+	case !slices.ContainsFunc(s.results, func(r judge.Result) bool { return !accepted(r) }):
 		state += ": not all targets are met"
 	}
 	return fmt.Sprintf("Challenge %s, %s: %s\n", s.name, s.about, state)
@@ -207,12 +203,12 @@ func (s score) card(brief bool) string {
 	for _, c := range s.listChecks(brief) {
 		inMargin(b, checkLabel(c), printable.Line(c.String()))
 	}
-	for _, r := range s.results {
+	for i, r := range s.results {
 		if !isWorseStrictly(r) {
 			continue
 		}
 		label, text := "MISSED", "verdict by the strict rules: "+string(r.Strict)
-		if r.Options.caller.forDirtyWrites {
+		if s.names[i] == forDirtyWrites {
 			text += " in the test for dirty writes"
 		}
 		if r.Quirks {
@@ -237,7 +233,7 @@ func (s score) card(brief bool) string {
 }
 
 // whyStrictly returns the reason why the strict rules do not accept a test.
-func whyStrictly(r Result) string {
+func whyStrictly(r judge.Result) string {
 	if r.Verdict == checker.Valid && len(r.Reasons) > 0 { // with --maelstrom-quirks
 		return r.Reasons[0]
 	}
@@ -274,9 +270,9 @@ func (s score) summary() string {
 
 // failedVerdict returns the verdict of a challenge that is not passed. Its targets rest on timing,
 // so it is unknown if the machine was too busy and no test is invalid.
-func failedVerdict(results []Result) checker.Verdict {
-	busy := func(r Result) bool { return r.Busy != "" }
-	invalid := func(r Result) bool { return r.Verdict == checker.Invalid }
+func failedVerdict(results []judge.Result) checker.Verdict {
+	busy := func(r judge.Result) bool { return r.Busy != "" }
+	invalid := func(r judge.Result) bool { return r.Verdict == checker.Invalid }
 	if slices.ContainsFunc(results, busy) && !slices.ContainsFunc(results, invalid) {
 		return checker.Unknown
 	}

@@ -1,9 +1,10 @@
-package workbench
+package series
 
 import (
 	"slices"
 
 	"maelraft/maelstrom/workbench/internal/course"
+	"maelraft/maelstrom/workbench/internal/judge"
 	"maelraft/maelstrom/workbench/internal/subject"
 	"maelraft/maelstrom/workbench/report"
 )
@@ -19,7 +20,7 @@ func showGrade(s course.Stage, test course.Test, page report.Story) report.Story
 		return page
 	}
 	missed := firstMissed(checks, s.Hints(checks, *r))
-	missed.Verdict = failedVerdict([]Result{{Result: *r}})
+	missed.Verdict = failedVerdict([]judge.Result{{Result: *r}})
 	if r.Verdict == missed.Verdict && len(r.Findings) > 0 {
 		r.Findings = slices.Clone(r.Findings)
 		if first := &r.Findings[0]; first.Advice == "" {

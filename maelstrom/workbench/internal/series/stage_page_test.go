@@ -1,4 +1,4 @@
-package workbench
+package series
 
 import (
 	"context"
@@ -7,6 +7,8 @@ import (
 
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/internal/course"
+	"maelraft/maelstrom/workbench/internal/judge"
+	"maelraft/maelstrom/workbench/internal/options"
 	"maelraft/maelstrom/workbench/report"
 )
 
@@ -14,11 +16,11 @@ func TestPageOfAFailedStageHasItsVerdictAndHint(t *testing.T) {
 	t.Parallel()
 	for _, verdict := range []checker.Verdict{checker.Valid, checker.Unknown, checker.Invalid} {
 		var page report.Story
-		x := challengeRunner{opts: DefaultOptions()}
-		x.run = func(_ context.Context, o Options, _ io.Writer) (r Result, _ error) {
+		x := challengeRunner{opts: plain()}
+		x.run = func(_ context.Context, o options.Request, _ io.Writer) (r judge.Result, _ error) {
 			r.Scenarios = []report.Scenario{{Name: "split-vote", Unreadable: "no term"}}
 			r.Conclude(report.CausesOf([]string{"no scenario was reached"}, verdict, verdict))
-			page = o.caller.narrate(report.Story{Result: r.Result})
+			page = o.Added.Narrate(report.Story{Result: r.Result})
 			return r, nil
 		}
 		s := course.Stages[0]
