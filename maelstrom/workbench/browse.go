@@ -15,6 +15,7 @@ import (
 
 	"maelraft/maelstrom/cli"
 	"maelraft/maelstrom/workbench/internal/browse"
+	"maelraft/maelstrom/workbench/internal/exit"
 )
 
 // BrowseCommand is the command line of maelraft browse and of maelstrom serve.
@@ -28,7 +29,7 @@ type BrowseCommand struct {
 func (c BrowseCommand) Run() error {
 	ctx, stop := cli.SignalContext()
 	defer stop()
-	return withExitCode(c.serve(ctx, os.Stdout))
+	return exit.WithCode(c.serve(ctx, os.Stdout))
 }
 
 func (c BrowseCommand) serve(ctx context.Context, stdout io.Writer) error {

@@ -3,6 +3,7 @@ package workbench
 import (
 	"bufio"
 	"context"
+	"encoding/json"
 	"io"
 	"net/http"
 	"os"
@@ -14,6 +15,7 @@ import (
 
 	"maelraft/maelstrom/cli"
 	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/internal/resultfile"
 )
 
 func TestServeHasMaelstromsFlags(t *testing.T) {
@@ -71,9 +73,8 @@ func TestBrowse(t *testing.T) {
 	r := Result{Options: Options{NodeCount: 7, Nemesis: "pause"}, Challenge: "3b"}
 	r.Verdict, r.Reasons, r.Seed = checker.Invalid, []string{"a reason"}, 1<<64-1
 	r.Figures.Operations.Total, r.Figures.Operations.OK = 31, 29
-	if err := writeResults(dir, r); err != nil {
-		t.Fatal(err)
-	}
+	text, _ := json.Marshal(r) // a result has a JSON form
+	writeFile(t, dir, resultfile.Name, string(text))
 	response, err := http.Get(url[0])
 	if err != nil {
 		t.Fatal(err)

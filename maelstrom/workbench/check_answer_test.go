@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"maelraft/maelstrom/internal/base/printable"
+	"maelraft/maelstrom/workbench/internal/resultfile"
+	"maelraft/maelstrom/workbench/internal/store"
 )
 
 // lastScreenOfCheck returns the rows that a terminal of 80x24 shows above the next prompt.
@@ -49,8 +51,8 @@ func TestCheckRepeatsTheFindingOfAStoredRun(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	for name, text := range map[string]string{
-		historyFile: ownHistory(both("write", "'value':1"), "read; ; 'value':2"),
-		resultsFile: `{"verdict":"invalid","official":"invalid","strict":"invalid","reasons":["x"],` +
+		store.HistoryFile: ownHistory(both("write", "'value':1"), "read; ; 'value':2"),
+		resultfile.Name: `{"verdict":"invalid","official":"invalid","strict":"invalid","reasons":["x"],` +
 			`"findings":[{"text":"What was seen.","advice":"What to do.","verdict":"invalid"}]}`,
 	} {
 		writeFile(t, dir, name, text)

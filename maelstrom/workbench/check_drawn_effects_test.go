@@ -5,6 +5,8 @@ import (
 	"reflect"
 	"slices"
 	"strconv"
+
+	"maelraft/maelstrom/workbench/internal/options"
 )
 
 // This file applies the operations of a drawnHistory to its cluster.
@@ -22,11 +24,11 @@ func (h *drawnHistory) apply(c *drawnCall) {
 			h.updates = append(h.updates, 0)
 		}
 		c.result = payload(len(h.updates))
-	case h.workload == linKV:
+	case h.workload == options.LinKV:
 		h.applyAccess(c, errs)
 	case h.workload == "kafka":
 		h.applyToLogs(c, errs)
-	case isTransactional(h.workload):
+	case options.IsTransactional(h.workload):
 		h.applyTransaction(c, errs)
 	case c.f == "read":
 		c.result = h.readReplica(h.nodes[c.thread])

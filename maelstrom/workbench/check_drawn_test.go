@@ -2,9 +2,10 @@ package workbench
 
 import (
 	"math/rand/v2"
-	"slices"
 	"strconv"
 	"time"
+
+	"maelraft/maelstrom/workbench/internal/options"
 )
 
 // This file draws small histories of all workloads, for the properties of check.
@@ -70,14 +71,14 @@ func drawHistory(draws *rand.Rand, workload string, isFaulty bool) *drawnHistory
 		lists: map[int][]any{}, known: map[string]int{}, positions: map[int]map[int]int{},
 		committed: map[string]any{},
 	}
-	if (workload == linKV || isTransactional(workload)) && h.IntN(3) == 0 {
+	if (workload == options.LinKV || options.IsTransactional(workload)) && h.IntN(3) == 0 {
 		h.origin = fromJepsen
 	}
 	for thread := range h.nodes {
 		h.processes = append(h.processes, thread)
 	}
 	h.load()
-	h.now, h.isFinal = h.now+settle, true
+	h.now, h.isFinal = h.now+10*time.Second, true
 	for thread := range h.processes {
 		h.finish(thread)
 	}
@@ -147,7 +148,7 @@ func (h *drawnHistory) finish(thread int) {
 		h.reply(c)
 	}
 	switch keys := []any{"0", "1"}; {
-	case slices.Contains(keyless, h.workload):
+	case options.IsKeyless(h.workload):
 		run("read", nil)
 	case h.workload == "kafka" && h.origin == fromBench:
 		run("list-committed", map[string]any{"keys": keys})
@@ -156,7 +157,7 @@ func (h *drawnHistory) finish(thread int) {
 		h.complete(h.invoke(thread, "crash", nil), "info", "")
 		run("assign", keys)
 		run("poll", []any{[]any{"poll"}})
-	case isTransactional(h.workload) && h.origin == fromBench:
+	case options.IsTransactional(h.workload) && h.origin == fromBench:
 		run("txn", []any{[]any{"r", 0, nil}, []any{"r", 1, nil}})
 	}
 }
@@ -216,11 +217,11 @@ func (h *drawnHistory) next() (f string, argument any) {
 		return "echo", payload(h.serial)
 	case h.workload == "unique-ids":
 		return "generate", nil
-	case h.workload == linKV:
+	case h.workload == options.LinKV:
 		return h.nextAccess(key, reads)
 	case h.workload == "kafka":
 		return h.nextOfKafka(strconv.Itoa(key), reads)
-	case isTransactional(h.workload):
+	case options.IsTransactional(h.workload):
 		return "txn", h.nextTransaction()
 	case reads:
 		return "read", nil

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/internal/options"
 )
 
 // ownHistory writes operations that run one after another, as JSON. A step is "f; fields of the
@@ -301,14 +302,14 @@ func TestCheckRefusesOtherModelsAsSuch(t *testing.T) {
 	const noModel = "check has no model for this history"
 	keyedSet := ownHistory(both("add", "'value':[0,0]"), "read; 'value':[0,null]; 'value':[0,[0]]")
 	checkForms(t, []formCase{
-		{name: "sets with keys", text: keyedSet, says: noModel, not: linKV},
+		{name: "sets with keys", text: keyedSet, says: noModel, not: options.LinKV},
 		{
 			name: "a workload was given", text: keyedSet, opts: CheckOptions{Workload: "echo"},
 			says: "not a function of the workload echo",
 		},
 		{name: "mutex", text: ownHistory(both("acquire", "")), says: noModel, not: "--workload"},
 		{
-			name: "strings with append", says: noModel, not: linKV,
+			name: "strings with append", says: noModel, not: options.LinKV,
 			text: ownHistory(both("put", "'key':'a','value':'x'"),
 				both("append", "'key':'a','value':'y'")),
 		},

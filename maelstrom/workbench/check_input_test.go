@@ -8,8 +8,7 @@ import (
 	"testing"
 
 	"maelraft/maelstrom/workbench/checker"
-	"maelraft/maelstrom/workbench/history"
-	"maelraft/maelstrom/workbench/workload"
+	"maelraft/maelstrom/workbench/internal/check"
 )
 
 // serialEDN writes operations that run one after another. A step is "f; argument; type; result",
@@ -198,15 +197,9 @@ func TestOtherFilesOfARunPointToItsDirectory(t *testing.T) {
 		"messages.jsonl": `{"src":"n1","dest":"n2","body":{}}`,
 	} {
 		file := writeFile(t, dir, name, text+"\n")
-		_, _, err := readHistory(file, CheckOptions{})
+		_, _, err := check.Read(file)
 		if err == nil || !strings.Contains(err.Error(), "not its history: check the directory "+dir) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-}
-
-// readHistory returns a stored history and the workload that checks it.
-func readHistory(file string, opts CheckOptions) (*history.History, workload.Workload, error) {
-	in, err := readInput(file, opts)
-	return in.history, in.workload, err
 }

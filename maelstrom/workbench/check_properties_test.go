@@ -11,6 +11,7 @@ import (
 	"maelraft/internal/testseed"
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/history"
+	"maelraft/maelstrom/workbench/internal/options"
 )
 
 // textChecker checks texts as "maelraft check FILE" does.
@@ -49,7 +50,8 @@ func optionsFor(h *drawnHistory) CheckOptions {
 	switch {
 	case h.origin == fromJepsen:
 		return CheckOptions{Conventions: "jepsen"}
-	case h.origin == fromMaelstrom && (h.workload == linKV || isTransactional(h.workload)):
+	case h.origin == fromMaelstrom &&
+		(h.workload == options.LinKV || options.IsTransactional(h.workload)):
 		return CheckOptions{Conventions: "maelstrom"}
 	}
 	return CheckOptions{}
@@ -59,7 +61,7 @@ func optionsFor(h *drawnHistory) CheckOptions {
 func forEachWorkload(t *testing.T, property func(c textChecker, name string, draws *rand.Rand)) {
 	t.Parallel()
 	seed := testseed.Get(t)
-	for i, name := range workloadNames {
+	for i, name := range options.Workloads {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			property(textChecker{t, t.TempDir()}, name, rand.New(rand.NewPCG(seed, uint64(i))))
@@ -113,7 +115,7 @@ func unnoticedCuts(h *drawnHistory) []string {
 	switch {
 	case h.origin == fromJepsen:
 		return nil
-	case slices.Contains(keyless, h.workload), h.workload == "kafka" && h.origin == fromBench:
+	case options.IsKeyless(h.workload), h.workload == "kafka" && h.origin == fromBench:
 		return []string{checker.SilentNode}
 	}
 	return []string{checker.SilentNode, "no-success"}
@@ -126,7 +128,8 @@ func hasOnly(got CheckedHistory, rules ...string) bool {
 		rules = append(rules, "no-success")
 	}
 	for _, cause := range got.Causes {
-		if cause.Strict == checker.Invalid && !slices.Contains(rules, subjectOf(cause).Name) {
+		about := cause.Subject.OrReleased(cause.Anomaly, cause.Text)
+		if cause.Strict == checker.Invalid && !slices.Contains(rules, about.Name) {
 			return false
 		}
 	}

@@ -25,7 +25,7 @@ func saveJepsenRun(t *testing.T, name string, files map[string]string) string {
 			writeFile(t, dir, file, text)
 		}
 	}
-	link := filepath.Join(store, latestLink)
+	link := filepath.Join(store, "latest")
 	if err := os.Symlink(dir, link); err != nil {
 		t.Skip(err)
 	}
@@ -105,7 +105,7 @@ func TestCheckUsesWhatJepsenRunRecords(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			dir := saveJepsenRun(t, c.dir, map[string]string{
-				"history.edn": c.history, jepsenLogFile: c.log, jepsenResultsFile: c.results,
+				"history.edn": c.history, "jepsen.log": c.log, "results.edn": c.results,
 			})
 			r, out := mustCheck(t, c.opts, filepath.Join(dir, c.file))
 			text := strings.Join(strings.Fields(out), " ")
@@ -141,7 +141,7 @@ func TestCheckTakesMissingPollsFromText(t *testing.T) {
 	dir := saveJepsenRun(t, "kafka", map[string]string{
 		"history.edn": serialEDN(true,
 			`send; [[:send "0" 1]]; ok; [[:send "0" [0 1]]]`, "poll; [[:poll]]; ok; [[:poll]]"),
-		jepsenTextFile: `0 :invoke :send [[:send "0" 1]]
+		"history.txt": `0 :invoke :send [[:send "0" 1]]
 			0 :ok :send [[:send "0" [0 1]]]
 			0 :invoke :assign ["0"]
 			0 :ok :assign ["0"]
@@ -150,7 +150,7 @@ func TestCheckTakesMissingPollsFromText(t *testing.T) {
 	})
 	r, err := Check(t.Context(), CheckOptions{Files: []string{dir}}, io.Discard)
 	if err != nil || r.Verdict != checker.Valid ||
-		filepath.Base(r.Histories[0].File) != jepsenTextFile {
+		filepath.Base(r.Histories[0].File) != "history.txt" {
 		t.Errorf("the directory: %+v, %v", r, err)
 	}
 	file := filepath.Join(dir, "history.edn")

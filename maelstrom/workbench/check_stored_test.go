@@ -9,9 +9,8 @@ import (
 	"testing"
 
 	"maelraft/maelstrom/workbench/checker"
-	"maelraft/maelstrom/workbench/history"
 	"maelraft/maelstrom/workbench/internal/resultfile"
-	"maelraft/maelstrom/workbench/report"
+	"maelraft/maelstrom/workbench/internal/store"
 )
 
 // mustCheck checks a file or a run, and returns the result and the output.
@@ -43,51 +42,6 @@ func copyRun(t *testing.T, release, name string) string {
 	return dir
 }
 
-func TestCheckAgreesWithTest(t *testing.T) {
-	t.Parallel()
-	for _, c := range []struct {
-		defect, workload, availability string
-		quirks                         bool
-		want                           checker.Verdict
-	}{
-		{defect: "none", workload: linKV, want: checker.Valid},
-		{defect: "none", workload: linKV, availability: "total", want: checker.Invalid},
-		{defect: "mumble", workload: "echo", want: checker.Invalid},
-		{defect: "extra-field", workload: "echo", want: checker.Invalid},
-		{defect: "shy", workload: "echo", want: checker.Valid},
-		{defect: "shy", workload: "echo", quirks: true, want: checker.Invalid},
-		{defect: "exit-0", workload: linKV, want: checker.Unknown},
-	} {
-		o := toyOptions(t, 1)
-		o.Workload, o.MaelstromQuirks = c.workload, c.quirks
-		if c.availability != "" {
-			o.Availability = c.availability
-		}
-		loadTarget, _, _ := run(t, c.defect, o)
-		got := checkPath(t, loadTarget.Store)
-		if loadTarget.Verdict != c.want || got.Verdict != c.want ||
-			got.Official != loadTarget.Official || got.Strict != loadTarget.Strict {
-			t.Errorf("%+v: test says %s (%s, %s), check says %s (%s, %s)", c,
-				loadTarget.Verdict, loadTarget.Official, loadTarget.Strict,
-				got.Verdict, got.Official, got.Strict)
-		}
-	}
-}
-
-func TestCheckShowsTheFirstLineOfACrash(t *testing.T) {
-	t.Parallel()
-	crashed := &storedRun{Run: resultfile.Run{
-		Official: checker.Unknown, Strict: checker.Unknown,
-		Reasons: []string{"node n0 ended.\nIts last stderr lines:\n  oops"},
-	}}
-	var j judgment
-	j.addStoredRun(crashed, &history.History{}, false)
-	want := []string{"node n0 ended. (results.json has the details)"}
-	if got := j.causes.Reasons(false); !slices.Equal(got, want) {
-		t.Errorf("got %q, want %q", got, want)
-	}
-}
-
 func TestRunsOfReleases(t *testing.T) {
 	t.Parallel()
 	for release, operations := range map[string]int{
@@ -99,8 +53,8 @@ func TestRunsOfReleases(t *testing.T) {
 		if r.Verdict != checker.Valid || r.Histories[0].Operations.Total != operations {
 			t.Errorf("%s: %+v", release, r)
 		}
-		lines := slices.Collect(strings.Lines(readFile(t, dir, historyFile)))
-		writeFile(t, dir, historyFile, strings.Join(lines[:len(lines)-2], ""))
+		lines := slices.Collect(strings.Lines(readFile(t, dir, store.HistoryFile)))
+		writeFile(t, dir, store.HistoryFile, strings.Join(lines[:len(lines)-2], ""))
 		if r := checkPath(t, dir); r.Verdict != checker.Unknown {
 			t.Errorf("%s, without the last operation: %s", release, r.Verdict)
 		}
@@ -109,7 +63,7 @@ func TestRunsOfReleases(t *testing.T) {
 		if r := checkPath(t, dir); r.Verdict != checker.Invalid || !r.Histories[0].Quirks {
 			t.Errorf("%s, unavailable: %+v", release, r)
 		}
-		if r := checkPath(t, filepath.Join(dir, historyFile)); r.Verdict != checker.Valid {
+		if r := checkPath(t, filepath.Join(dir, store.HistoryFile)); r.Verdict != checker.Valid {
 			t.Errorf("%s, the history alone: %s", release, r.Verdict)
 		}
 	}
@@ -119,61 +73,22 @@ func TestRunWithoutResultsIsNotValid(t *testing.T) {
 	t.Parallel()
 	dir := copyRun(t, "87d5c25", "valid")
 	for _, damaged := range []string{"", "{", "{}"} {
-		writeFile(t, dir, resultsFile, damaged)
+		writeFile(t, dir, resultfile.Name, damaged)
 		if _, err := Check(t.Context(), CheckOptions{Files: []string{dir}}, io.Discard); err == nil {
 			t.Errorf("the results %q are accepted", damaged)
 		}
 	}
-	if err := os.Remove(filepath.Join(dir, resultsFile)); err != nil {
+	if err := os.Remove(filepath.Join(dir, resultfile.Name)); err != nil {
 		t.Fatal(err)
 	}
 	if r := checkPath(t, dir); r.Verdict != checker.Valid {
 		t.Errorf("a directory with only a history is %s", r.Verdict)
 	}
-	if err := os.Mkdir(filepath.Join(dir, logsDir), 0o700); err != nil {
+	if err := os.Mkdir(filepath.Join(dir, store.LogsDir), 0o700); err != nil {
 		t.Fatal(err)
 	}
 	if r := checkPath(t, dir); r.Verdict != checker.Unknown {
 		t.Errorf("an unfinished run is %s", r.Verdict)
-	}
-}
-
-func TestMissedTargetsCount(t *testing.T) {
-	t.Parallel()
-	dir := copyRun(t, "87d5c25", "valid")
-	s := score{
-		challenge: challenge{name: "x", targets: []target{allOK}},
-		results:   []Result{{Result: report.Result{Official: checker.Valid, Store: dir}}},
-	}
-	if err := s.storeMissed(); err != nil {
-		t.Fatal(err)
-	}
-	if r := checkPath(t, dir); r.Verdict != checker.Invalid || s.verdict() != checker.Invalid {
-		t.Errorf("check says %s, the challenge says %s", r.Verdict, s.verdict())
-	}
-}
-
-func TestOtherModelsReplaceStoredAnomalies(t *testing.T) {
-	t.Parallel()
-	for _, c := range []struct {
-		reasons     []string
-		otherModels bool
-		want        checker.Verdict
-	}{
-		{[]string{"G2-item (3)"}, false, checker.Invalid},
-		{[]string{"G2-item (3)"}, true, checker.Valid},
-		{[]string{"G2-item (3)", "a node was mute"}, true, checker.Invalid},
-	} {
-		run := &storedRun{Run: resultfile.Run{
-			Official: checker.Invalid, Strict: checker.Invalid, Reasons: c.reasons,
-		}}
-		run.Checked.Strict = resultfile.Reading{
-			Verdict: checker.Invalid, Counts: map[string]int{"G2-item": 3},
-		}
-		j := judgment{}
-		if j.addStoredRun(run, &history.History{}, c.otherModels); j.strict() != c.want {
-			t.Errorf("%+v: %s", c, j.strict())
-		}
 	}
 }
 

@@ -14,8 +14,8 @@ import (
 
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/history"
+	"maelraft/maelstrom/workbench/internal/store"
 	"maelraft/maelstrom/workbench/report"
-	"maelraft/maelstrom/workbench/workload/kafka"
 )
 
 // TestOfficialHistories compares our verdicts with those of the official
@@ -79,7 +79,7 @@ func script(t *testing.T, text string) string {
 		}
 		fmt.Fprintf(&lines, `{"index":%d,"time":%d,"process":%d,"type":%q,"f":%q,"key":0,"value":%s%s}`+"\n", i, i, who[0], kind, o.f, o.value, code)
 	}
-	return writeFile(t, t.TempDir(), historyFile, lines.String())
+	return writeFile(t, t.TempDir(), store.HistoryFile, lines.String())
 }
 
 func TestCheckReports(t *testing.T) {
@@ -88,7 +88,7 @@ func TestCheckReports(t *testing.T) {
 	lie := file("A write 1;A ok;A read;A ok 1;A read;A 20")
 	stale := file("A write 1;A ok;A write 2;A ok;A read;A ok 1")
 	useless := file("A write 1;A ok;A cas [3,4];A 22")
-	empty := writeFile(t, t.TempDir(), historyFile, "")
+	empty := writeFile(t, t.TempDir(), store.HistoryFile, "")
 	for _, c := range []struct {
 		name  string
 		opts  CheckOptions
@@ -161,50 +161,6 @@ func TestLateTransactionsAreJudged(t *testing.T) {
 				t.Errorf("%s %s: %s, %s; want %s", read, mark, r.Official, r.Strict, want)
 			}
 		}
-	}
-}
-
-func TestStatsVerdict(t *testing.T) {
-	t.Parallel()
-	for text, want := range map[string]checker.Verdict{
-		"A write 1;A ok;A read;A ok 1":           checker.Valid,
-		"A write 1;A ok;A read;A 20;B read;B 11": checker.Invalid,
-		"A write 1;A ok;A cas [1,2];A 13":        checker.Invalid,
-		"A write 1;A ok;A cas [1,2];A ok;B read": checker.Invalid,
-	} {
-		h, _, err := readHistory(script(t, text), CheckOptions{})
-		if err != nil {
-			t.Fatal(err)
-		}
-		c := checkStats(h.Ops)
-		if got, why := c.Strict, c.Text; got != want || (why == "") != (want == checker.Valid) {
-			t.Errorf("%s: %s %s", text, got, why)
-		}
-	}
-	if got := checkStats(nil).Strict; got != checker.Unknown {
-		t.Error(got)
-	}
-}
-
-// kafka's planned client crashes lower the availability only by Maelstrom's rules.
-func TestCrashesDoNotCountAgainstAvailability(t *testing.T) {
-	t.Parallel()
-	ops := []*history.Op{
-		{Operation: &kafka.Poll{}, Outcome: history.OK}, {Operation: &kafka.Crash{}, Outcome: history.Info},
-	}
-	for _, quirks := range []bool{false, true} {
-		j := judgment{}
-		j.checkAvailability(ops, 1)
-		if j.official() != checker.Invalid || j.strict() != checker.Valid ||
-			len(j.causes.Reasons(quirks)) != 1 {
-			t.Errorf("quirks %v: %+v", quirks, j)
-		}
-	}
-	j := judgment{}
-	failed := &history.Op{Operation: &kafka.Poll{}, Outcome: history.Fail}
-	j.checkAvailability(append(ops, failed), 1)
-	if j.strict() != checker.Invalid || len(j.causes.Reasons(false)) != 1 {
-		t.Errorf("a poll failed: %+v", j)
 	}
 }
 

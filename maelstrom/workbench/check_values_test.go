@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/internal/options"
 )
 
 // oneOperation writes an operation of a workload in JSON, with or without the bench's header.
@@ -63,9 +64,9 @@ func TestCheckRefusesValuesThatLackAPart(t *testing.T) {
 		history formCase
 		line    int
 	}{
-		{oneOperation(linKV, bench, "write", "[null,1]", "[0,1]"), 2},
-		{oneOperation(linKV, bench, "read", "[0,null]", "[null,1]"), 3},
-		{oneOperation(linKV, bench, "cas", "[0,1]", "[0,1]"), 2},
+		{oneOperation(options.LinKV, bench, "write", "[null,1]", "[0,1]"), 2},
+		{oneOperation(options.LinKV, bench, "read", "[0,null]", "[null,1]"), 3},
+		{oneOperation(options.LinKV, bench, "cas", "[0,1]", "[0,1]"), 2},
 		{oneOperation(lists, bench, "txn", "[['append',null,1]]", "[['append',0,1]]"), 2},
 		{oneOperation(lists, bench, "txn", "[['r',0,null]]", "[[ 'r',null,[]]]"), 3},
 		{oneOperation(lists, own, "txn", "[['append',0,1]]", "[['append',0,null]]"), 3},

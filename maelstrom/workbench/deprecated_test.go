@@ -1,8 +1,6 @@
 package workbench
 
-import (
-	"testing"
-)
+import "testing"
 
 // The deprecated names are the types of the fields of a result.
 var _ = func(r *Result) {

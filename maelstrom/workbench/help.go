@@ -3,13 +3,21 @@ package workbench
 import (
 	"fmt"
 	"io"
+	"os"
 	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/alecthomas/kong"
+
+	"maelraft/maelstrom/internal/base/printable"
 	"maelraft/maelstrom/internal/base/suggest"
 	"maelraft/maelstrom/workbench/internal/course"
+	"maelraft/maelstrom/workbench/internal/exit"
+	"maelraft/maelstrom/workbench/internal/options"
+	"maelraft/maelstrom/workbench/internal/raftcheck"
 	"maelraft/maelstrom/workbench/internal/scenario"
+	"maelraft/maelstrom/workbench/internal/series"
 	"maelraft/maelstrom/workbench/network/services"
 	"maelraft/maelstrom/workbench/workload"
 )
@@ -23,7 +31,7 @@ const helpWidth = 80
 // WriteTopics lists the help topics.
 func WriteTopics(w io.Writer) error {
 	b := &strings.Builder{}
-	for _, name := range workloadNames {
+	for _, name := range options.Workloads {
 		listEntry(b, name, helpOn(name).About)
 	}
 	listEntry(b, servicesTopic,
@@ -51,30 +59,28 @@ func WriteHelp(w io.Writer, topic string) error { return writeHelp(w, topic, nil
 // writeHelp is WriteHelp that may also suggest one of the commands for an unknown topic.
 func writeHelp(w io.Writer, topic string, commands []string) error {
 	b := &strings.Builder{}
-	topics := slices.Concat(workloadNames, []string{servicesTopic}, course.Names())
+	topics := slices.Concat(options.Workloads, []string{servicesTopic}, course.Names())
 	var err error
-	if i := slices.IndexFunc(challenges, func(c challenge) bool { return strings.EqualFold(c.name, topic) }); i >= 0 {
-		c := challenges[i]
-		paragraph(b, "", fmt.Sprintf("Challenge %s, %s, is a test of %s.", c.name, c.about, c.options.Workload))
-		if c.stale {
-			paragraph(b, "", "At its end, maelraft makes seq-kv as stale as it may be.")
+	for _, c := range series.Challenges() {
+		if strings.EqualFold(c.Name, topic) {
+			paragraph(b, "",
+				fmt.Sprintf("Challenge %s, %s, is a test of %s.", c.Name, c.About, c.Workload))
+			for _, addition := range c.Additions {
+				paragraph(b, "", addition)
+			}
+			fmt.Fprintln(b)
+			topic = c.Workload
 		}
-		if c.dirtyWrites != nil {
-			paragraph(b, "", "maelraft adds a test for dirty writes: if two transactions write "+
-				"the same keys, one of them must win all of those.")
-		}
-		fmt.Fprintln(b)
-		topic = c.options.Workload
 	}
 	switch stages := course.Find(topic); {
 	case len(stages) > 0:
 		writeCourse(b, stages)
 	case slices.Contains(scenario.Names(), topic):
 		writeScenario(b, topic)
-	case slices.Contains(ruleNames(), topic):
+	case slices.Contains(raftcheck.RuleNames(), topic):
 		writeRule(b, topic)
 	case !slices.Contains(topics, topic):
-		known := slices.Concat(topics, scenario.Names(), ruleNames(), commands)
+		known := slices.Concat(topics, scenario.Names(), raftcheck.RuleNames(), commands)
 		return &OptionError{
 			Option: "help " + topic,
 			Why: "unknown topic" + suggest.DidYouMean(topic, known) +
@@ -93,9 +99,8 @@ func writeHelp(w io.Writer, topic string, commands []string) error {
 }
 
 func helpOn(workload string) workload.Help {
-	o := DefaultOptions()
-	o.Workload = workload
-	return newWorkload(o, 1).Help()
+	w, _ := options.Default().With(options.Flags{Workload: workload}).NewWorkload() // it is valid
+	return w.Help()
 }
 
 // Example messages that apply to every workload.
@@ -141,9 +146,9 @@ func writeWorkload(b *strings.Builder, name string) error {
 	fmt.Fprintf(b, "\nTry it on maelraft's own node, and read store/latest/report.html:\n  %s\n", test)
 	fmt.Fprintf(b, "Then with the path of your program in place of PROGRAM:\n")
 	fmt.Fprintf(b, "  %s --bin PROGRAM\n", test)
-	for _, c := range challenges {
-		if c.options.Workload == name {
-			fmt.Fprintf(b, "  maelraft test --challenge %-2s --bin PROGRAM    # %s\n", c.name, c.about)
+	for _, c := range series.Challenges() {
+		if c.Workload == name {
+			fmt.Fprintf(b, "  maelraft test --challenge %-2s --bin PROGRAM    # %s\n", c.Name, c.About)
 		}
 	}
 	return nil
@@ -163,8 +168,9 @@ func line(b *strings.Builder, src, dest, body string) {
 // paragraph writes text wrapped at helpWidth.
 func paragraph(b *strings.Builder, indent, text string) { wrap(b, indent, text, helpWidth) }
 
-// labeled is inMargin for the help, whose paragraphs are always wrapped.
+// labeled writes a paragraph with a label in its margin.
 func labeled(b *strings.Builder, label, text string) {
+	const margin = "          "
 	wrapped := &strings.Builder{}
 	paragraph(wrapped, margin, text)
 	fmt.Fprintf(b, "  %-8s%s", label, strings.TrimPrefix(wrapped.String(), margin))
@@ -240,4 +246,38 @@ node that cannot reach a majority gets error 11 or 13.
 		answer := all[e.service].Answer("n0", []byte(e.body))
 		writeExchange(b, "n0", e.service, e.body, workload.Readable(answer.Reply))
 	}
+}
+
+// HelpCommand is the command line of maelraft help.
+type HelpCommand struct {
+	Topic string `arg:"" optional:"" help:"A workload, a challenge such as 3b, raft or one of its stages, scenarios or rules, services, or a command."`
+}
+
+// Run describes a topic, or lists the topics. kong calls it.
+func (h HelpCommand) Run(command *kong.Context) error {
+	var b strings.Builder
+	if err := h.write(&b, command.Model.Children); err != nil {
+		return exit.WithCode(err)
+	}
+	_, err := fmt.Print(printable.ScreenOf(os.Stdout).Reflow(b.String()))
+	return err
+}
+
+func (h HelpCommand) write(b *strings.Builder, commands []*kong.Node) error {
+	if h.Topic != "" {
+		var names []string
+		for _, c := range commands {
+			names = append(names, c.Name)
+		}
+		return writeHelp(b, h.Topic, names)
+	}
+	fmt.Fprintln(b, "maelraft help TOPIC describes the messages that a node must handle:")
+	if err := WriteTopics(b); err != nil {
+		return err
+	}
+	fmt.Fprintln(b, "maelraft help COMMAND lists the options of a command:")
+	for _, c := range commands {
+		listEntry(b, c.Name, c.Help)
+	}
+	return nil
 }

@@ -6,8 +6,11 @@ import (
 	"strings"
 
 	"maelraft/maelstrom/workbench/internal/course"
+	"maelraft/maelstrom/workbench/internal/raftcheck"
 	"maelraft/maelstrom/workbench/internal/scenario"
+	"maelraft/maelstrom/workbench/internal/series"
 	"maelraft/maelstrom/workbench/internal/starter"
+	"maelraft/maelstrom/workbench/internal/virtual"
 )
 
 // scenarioTexts says what the bench does in each scenario.
@@ -56,13 +59,13 @@ func writeScenario(b *strings.Builder, name string) {
 	writeStages(b, name)
 	flags := ""
 	if s.Kills {
-		flags = " --data-flag=" + courseDataFlag
+		flags = " --data-flag=" + virtual.DefaultDataFlag
 	}
 	writeTrial(b, name, name+flags)
 }
 
 func writeRule(b *strings.Builder, name string) {
-	rule := raftRules()[slices.Index(ruleNames(), name)]
+	rule := raftcheck.Rules()[slices.Index(raftcheck.RuleNames(), name)]
 	paragraph(b, "", fmt.Sprintf("%s: a rule of Raft (%s). %s", name, rule.Section, rule.Statement))
 	fmt.Fprintln(b)
 	all, _ := scenario.Select("all") // always valid
@@ -127,4 +130,25 @@ func writeStages(b *strings.Builder, name string) {
 			labeled(b, "stage", "maelraft help "+s.Name)
 		}
 	}
+}
+
+// writeCourse writes the help page of the course, or of one stage.
+func writeCourse(b *strings.Builder, stages []course.Stage) {
+	name := course.Name
+	if len(stages) > 1 {
+		fmt.Fprintf(b, "%s: a graded course in %d stages. 'maelraft help STAGE' has each assignment.\n\n", name, len(stages))
+		for _, s := range stages {
+			fmt.Fprintf(b, "  %-16s  %s\n", s.Name, s.About)
+		}
+		fmt.Fprintf(b, "\nA sixth stage runs only when you name it:\n\n  %-16s  %s\n",
+			course.SnapshotStage.Name, course.SnapshotStage.About)
+		fmt.Fprintf(b, "\n%s", course.Page(name))
+	} else {
+		s := stages[0]
+		name = s.Name
+		fmt.Fprintf(b, "%s: %s. Stage %d of the course; see 'maelraft help raft'.\n\n", name, s.About, s.Number())
+		fmt.Fprintf(b, "%s\nTo pass\n\n", course.Page(name))
+		series.Requirements(s, func(label, text string) { labeled(b, label, text) })
+	}
+	writeTryIt(b, "test --challenge "+name)
 }

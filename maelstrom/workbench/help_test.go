@@ -2,19 +2,26 @@ package workbench
 
 import (
 	"bufio"
+	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
 	"io"
 	"maps"
 	"math/rand/v2"
+	"os"
 	"slices"
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 
 	"maelraft/internal/short"
 	"maelraft/maelstrom/workbench/history"
+	"maelraft/maelstrom/workbench/internal/course"
+	"maelraft/maelstrom/workbench/internal/inprocess"
+	"maelraft/maelstrom/workbench/internal/options"
+	"maelraft/maelstrom/workbench/internal/raftmsg"
 	"maelraft/maelstrom/workbench/network/services"
 	"maelraft/maelstrom/workbench/process"
 	"maelraft/maelstrom/workbench/protocol"
@@ -25,7 +32,7 @@ import (
 // The help documents exactly the request types that clients send, and clients accept its example
 // replies.
 func TestHelpHasAllRequests(t *testing.T) {
-	for _, name := range workloadNames {
+	for _, name := range options.Workloads {
 		h := helpOn(name)
 		if _, err := h.Exchanges(); err != nil {
 			t.Errorf("%s: an example fails: %v", name, err)
@@ -38,9 +45,8 @@ func TestHelpHasAllRequests(t *testing.T) {
 			_, answered, _ := h.Answer(asked)
 			return answered, err
 		})
-		o := DefaultOptions()
-		o.Workload = name
-		w, draws := newWorkload(o, 10), rand.New(rand.NewPCG(1, 2))
+		w := with(Options{Workload: name}).request().Preview().Load.New()
+		draws := rand.New(rand.NewPCG(1, 2))
 		all := w.Setup()
 		for range short.Runs[uint64](2000) {
 			all = append(all, w.Next(draws))
@@ -62,8 +68,9 @@ func TestHelpHasAllRequests(t *testing.T) {
 func TestHelpOnInit(t *testing.T) {
 	var mu sync.Mutex
 	var got []string
-	o := toyOptions(t, 0.1)
-	o.Workload, o.Rate = "echo", 0
+	o := with(Options{Workload: "echo", NodeCount: 3, TimeLimit: 0.1, Store: t.TempDir()})
+	o.Bin, _ = os.Executable()
+	o.Rate = 0
 	node := func(_ context.Context, in io.Reader, out, _ io.Writer) error {
 		for lines := bufio.NewScanner(in); lines.Scan(); {
 			m, _ := protocol.ParseLine(lines.Bytes(), false)
@@ -75,7 +82,11 @@ func TestHelpOnInit(t *testing.T) {
 		}
 		return nil
 	}
-	_, _, err := run(t, "replaced", o, using(process.Function(node)))
+	var err error
+	synctest.Test(t, func(t *testing.T) {
+		ctx := inprocess.With(t.Context(), inprocess.Machine{Nodes: process.Function(node)})
+		_, err = Run(ctx, o, io.Discard)
+	})
 	if err != nil || !slices.Contains(got, exampleInit) {
 		t.Errorf("nodes got %q and not %s, and the test ended with %v", got, exampleInit, err)
 	}
@@ -110,5 +121,41 @@ func TestHelpOnServices(t *testing.T) {
 				t.Errorf("lww-kv can: %s", a.Reply)
 			}
 		}
+	}
+}
+
+// The bench reads the pages' example messages as the messages of Raft that they are meant to be.
+func TestCoursePagesShowReadableMessages(t *testing.T) {
+	recognized := 0
+	for _, name := range course.Names() {
+		out := &bytes.Buffer{}
+		if err := WriteHelp(out, name); err != nil {
+			t.Fatal(err)
+		}
+		for line := range strings.Lines(out.String()) {
+			if !strings.HasPrefix(line, `  {"src"`) {
+				continue
+			}
+			var m struct {
+				Src, Dest string
+				Body      json.RawMessage
+			}
+			if err := json.Unmarshal([]byte(line), &m); err != nil {
+				t.Errorf("%s: %v in %s", name, err, line)
+			}
+			_, isRaft := raftmsg.Decode(m.Src, m.Dest, m.Body)
+			want := strings.Contains(line, `"request_vote`) ||
+				strings.Contains(line, `"append_entries`) ||
+				strings.Contains(line, `"install_snapshot`)
+			if isRaft != want {
+				t.Errorf("%s: Decode returns %v for %s", name, isRaft, line)
+			}
+			if isRaft {
+				recognized++
+			}
+		}
+	}
+	if recognized == 0 {
+		t.Error("the pages show no message of Raft")
 	}
 }

@@ -10,16 +10,18 @@ import (
 	"github.com/alecthomas/kong"
 
 	"maelraft/maelstrom/cli"
+	"maelraft/maelstrom/internal/base/printable"
+	"maelraft/maelstrom/internal/base/signals"
 	"maelraft/maelstrom/internal/base/suggest"
+	"maelraft/maelstrom/workbench/internal/exit"
+	"maelraft/maelstrom/workbench/internal/options"
+	"maelraft/maelstrom/workbench/internal/series"
+	"maelraft/maelstrom/workbench/internal/shell"
+	"maelraft/maelstrom/workbench/internal/spec"
 )
 
 // maelstromName is the name under which the binary replaces the official tool.
 const maelstromName = "maelstrom"
-
-// maelstromBanner is the first line of all output under that name. Scripts that need the official
-// tool look for its first three words.
-const maelstromBanner = "This is maelraft, not Jepsen's Maelstrom. " +
-	"Its docs/maelstrom.md lists what differs."
 
 // MaelstromCommands is the command line of the binary under the name maelstrom, where it replaces
 // the official tool. docs/reference/maelstrom.md lists what differs.
@@ -51,7 +53,7 @@ func IsMaelstrom(path string) bool {
 // MaelstromMain runs a command line of the official tool, given without the program's name. It
 // exits the process unless the command succeeds.
 func MaelstromMain(args []string) {
-	fmt.Println(maelstromBanner)
+	fmt.Println(spec.MaelstromBanner)
 	parser := cli.NewParser(maelstromName, &MaelstromCommands{})
 	commands := parser.Model.Children
 	i := slices.IndexFunc(commands, func(c *kong.Node) bool {
@@ -113,12 +115,39 @@ func flagsFirst(known []*kong.Flag, args []string) []string {
 	return slices.Concat(flags, []string{"--"}, positional)
 }
 
+// maelstromTest is the command line of maelstrom test.
+type maelstromTest options.MaelstromFlags
+
+// Run runs the tests until one is not valid. kong calls it.
+func (t maelstromTest) Run() error {
+	o, err := options.MaelstromFlags(t).Request()
+	if err != nil {
+		return err
+	}
+	ctx, stop := signals.Attended()
+	defer stop()
+	o.Added.Program = shell.ProgramOf(os.Args[0])
+	o.Added.Program.Linked = IsMaelstrom(os.Args[0])
+	reported := false
+	o.Added.Failed = func(error) { // on a terminal, the answer quotes the error
+		reported = printable.IsTerminal(os.Stdout) && printable.IsTerminal(os.Stderr)
+	}
+	results, err := series.Runner(series.Test).Sequence(ctx, o, os.Stdout)
+	last := results[len(results)-1] // Validate requires at least one test
+	end := exit.Error(last.Verdict, err)
+	if reported {
+		code, _ := exit.Describe(end)
+		return &cli.ExitError{Code: code}
+	}
+	return end
+}
+
 // maelstromDoc is the command line of maelstrom doc.
 type maelstromDoc struct{}
 
 // Run prints the help of every workload. kong calls it.
 func (maelstromDoc) Run() error {
-	for _, name := range workloadNames {
+	for _, name := range options.Workloads {
 		fmt.Println()
 		if err := WriteHelp(os.Stdout, name); err != nil {
 			return err

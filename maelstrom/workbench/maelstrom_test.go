@@ -2,48 +2,23 @@ package workbench
 
 import (
 	"errors"
-	"reflect"
 	"slices"
 	"strings"
 	"testing"
 
 	"maelraft/maelstrom/cli"
+	"maelraft/maelstrom/workbench/internal/options"
 )
 
 // parseMaelstrom translates the arguments of maelstrom test as MaelstromMain does.
-func parseMaelstrom(args []string) (Options, error) {
+func parseMaelstrom(args []string) (options.Request, error) {
 	var c MaelstromCommands
 	parser := cli.NewParser(maelstromName, &c)
 	args = flagsFirst(parser.Model.Children[0].Flags, args)
 	if _, err := parser.Parse(append([]string{"test"}, args...)); err != nil {
-		return Options{}, cli.BadArguments(err)
+		return options.Request{}, cli.BadArguments(err)
 	}
-	return c.Test.options()
-}
-
-// maelstromOptions returns the options of a valid command line, with a store of the test's own.
-func maelstromOptions(t *testing.T, line string) Options {
-	t.Helper()
-	o, err := parseMaelstrom(strings.Fields("--bin node " + line))
-	if err != nil {
-		t.Fatalf("%s: %v", line, err)
-	}
-	o.Store = t.TempDir()
-	return o
-}
-
-func TestMaelstromDefaults(t *testing.T) {
-	got := maelstromOptions(t, "-w echo")
-	want := maelstromDefaults()
-	want.Bin, want.Workload, want.Store = "node", "echo", got.Store
-	if !reflect.DeepEqual(got, want) {
-		t.Errorf("the flags give\n%+v, want\n%+v", got, want)
-	}
-	threads, _ := got.threads()
-	nodes := strings.Join(got.nodeNames(), " ")
-	if nodes != "n1 n2 n3 n4 n5" || threads != 5 || got.Rate != 5 || got.TimeLimit != 60 {
-		t.Errorf("nodes %s, %d threads, rate %v for %v s", nodes, threads, got.Rate, got.TimeLimit)
-	}
+	return options.MaelstromFlags(c.Test).Request()
 }
 
 func TestMaelstromNodesAndArguments(t *testing.T) {
@@ -66,7 +41,7 @@ func TestMaelstromNodesAndArguments(t *testing.T) {
 			args[i] = file
 		}
 		o, err := parseMaelstrom(args)
-		nodes, got := strings.Join(o.nodeNames(), " "), strings.Join(o.NodeArgs, " ")
+		nodes, got := strings.Join(o.Nodes, " "), strings.Join(o.NodeArgs, " ")
 		if err != nil || nodes != c.nodes || got != c.args {
 			t.Errorf("%s: nodes %q with arguments %q, %v", c.line, nodes, got, err)
 		}
@@ -81,7 +56,7 @@ func TestMaelstromRepeatCommand(t *testing.T) {
 		"--nemesis partition --nemesis-interval 0.25 --availability total --test-count 2 " +
 		"--seed 6 --log-stderr --log-net-send --log-net-recv -- --fast"
 	o, err := parseMaelstrom(strings.Fields(line))
-	if got := commandLine(o); err != nil || got != "maelraft maelstrom test "+line {
+	if got := o.Command(); err != nil || got != "maelraft maelstrom test "+line {
 		t.Errorf("%s, %v", got, err)
 	}
 }
@@ -130,5 +105,16 @@ func TestMaelstromTooManyNodes(t *testing.T) {
 	_, err := parseMaelstrom(strings.Fields("--bin b -w lin-kv --node-count 11 --concurrency 2n"))
 	if err == nil || !strings.HasSuffix(err.Error(), "use fewer nodes, or use maelraft test") {
 		t.Errorf("the error is %v", err)
+	}
+}
+
+func TestIsMaelstrom(t *testing.T) {
+	for path, want := range map[string]bool{
+		"maelstrom": true, "../tools/maelstrom": true, "Maelstrom.EXE": true,
+		"maelraft": false, "maelstrom/maelraft": false, "maelstrom-echo": false,
+	} {
+		if IsMaelstrom(path) != want {
+			t.Errorf("IsMaelstrom(%q) = %v", path, !want)
+		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 
 	"maelraft/maelstrom/cli"
 	"maelraft/maelstrom/internal/base/printable"
+	"maelraft/maelstrom/workbench/internal/shell"
 	"maelraft/maelstrom/workbench/internal/starter"
 )
 
@@ -35,5 +36,5 @@ Read the first assignment, fill in the handlers, and grade them:
   cd %s
   maelraft help raft-election
   %s
-`, filepath.Join(c.Dir, s.Source), pathArgument(c.Dir), grade)))
+`, filepath.Join(c.Dir, s.Source), shell.Path(c.Dir), grade)))
 }

@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"maelraft/maelstrom/internal/base/printable"
+	"maelraft/maelstrom/workbench/internal/replay"
 	"maelraft/maelstrom/workbench/internal/virtual"
 	"maelraft/maelstrom/workbench/protocol"
 	"maelraft/maelstrom/workbench/report"
@@ -56,30 +57,18 @@ func (c ReplayCommand) replay(ctx context.Context, out *report.Printer, s *virtu
 	}
 	out.Say("Replaying %s on %s of %s", printable.Count(len(schedule.Actions), "action", "actions"),
 		printable.Count(schedule.Nodes, "node", "nodes"), describeProgram(program))
-	r, err := playSchedule(ctx, debugged, schedule)
+	r, err := replay.Play(ctx, program, debugged, schedule)
 	if err != nil {
 		return err
 	}
-	s.Seed, s.Clusters, s.Served = schedule.Seed, 1, r.checked.Served
-	s.Actions, s.Skipped = len(r.played), r.cluster.Skipped()
-	r.findNeeds(ctx, program)
+	played := r.Summary()
+	s.Seed, s.Clusters, s.Served = schedule.Seed, 1, played.Served
+	s.Actions, s.Skipped = played.Actions, played.Skipped
 	s.tell(out, r)
-	var inconclusive []string
-	if r.finding() == nil {
-		if inconclusive, err = whyInconclusive(ctx, program, r); err != nil {
-			return err
-		}
+	inconclusive, err := r.Assess(ctx, program, c.Debug != "", out)
+	if err != nil {
+		return err
 	}
-	rulesHeld := r.finding() == nil && len(inconclusive) == 0
-	if rulesHeld && c.Debug == "" { // one run of a random program says nothing about the next
-		if err := virtual.CheckDeterminism(ctx, program, r.cluster.Schedule()); err != nil {
-			return err
-		}
-	}
-	if r.finding() == nil && !r.isExact() {
-		inconclusive = append(inconclusive, reasonInexact)
-	}
-	sayChanges(out, r, rulesHeld)
 	s.conclude(out, r, inconclusive, c.Output.Store, "a replay of "+c.File)
 	return nil
 }
@@ -87,7 +76,7 @@ func (c ReplayCommand) replay(ctx context.Context, out *report.Printer, s *virtu
 // readSchedule reads a schedule from a file, or from the directory of a run.
 func readSchedule(file string) (virtual.Schedule, error) {
 	if info, err := os.Stat(file); err == nil && info.IsDir() {
-		file = filepath.Join(file, scheduleFile)
+		file = filepath.Join(file, replay.ScheduleFile)
 	}
 	text, err := os.ReadFile(file)
 	if err != nil {

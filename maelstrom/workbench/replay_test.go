@@ -1,15 +1,27 @@
 package workbench
 
 import (
+	"os"
+	"reflect"
 	"strings"
 	"testing"
 
+	"maelraft/internal/short"
+	"maelraft/maelstrom/cli"
 	"maelraft/maelstrom/internal/base/printable"
+	"maelraft/maelstrom/workbench/internal/replay"
+	"maelraft/maelstrom/workbench/internal/shell"
+	"maelraft/maelstrom/workbench/internal/virtual"
 	"maelraft/maelstrom/workbench/report"
+	"maelraft/scripts/python"
 )
 
 func TestStackTraceLeavesTheStoryOnTheScreen(t *testing.T) {
+	python.Require(t)
+	short.Skip(t, "each run takes seconds")
 	t.Parallel()
+	const firstWake = `{"version":1,"seed":1,"nodes":3,
+"actions":[{"id":1,"do":"wake","node":"n1"}]}`
 	terminal := printable.Screen{Columns: 80, Rows: 24}
 	for _, c := range []struct {
 		name, crash string
@@ -22,8 +34,8 @@ func TestStackTraceLeavesTheStoryOnTheScreen(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			command := ReplayCommand{
-				File:   writeTemp(t, "schedule.json", secondVote),
-				Bin:    pythonRaft(t, "self.start_election()", c.crash),
+				File:   writeFile(t, t.TempDir(), "schedule.json", firstWake),
+				Bin:    python.Edit(t, "testdata/raft/raft.py", "self.start_election()", c.crash),
 				Output: virtualOutput{Store: t.TempDir()},
 			}
 			out := struct {
@@ -39,5 +51,48 @@ func TestStackTraceLeavesTheStoryOnTheScreen(t *testing.T) {
 				t.Errorf("got\n%s", text)
 			}
 		})
+	}
+}
+
+func TestRaftNamesReachTheReplay(t *testing.T) {
+	const names = "push=append_entries,epoch=term"
+	program, err := virtualOutput{Store: "store"}.program("", "", names, nil)
+	command := replay.Command("maelraft replay", program)
+	if err != nil || !strings.Contains(command, names) {
+		t.Errorf("got %s, %v", command, err)
+	}
+	if with(Options{RaftNames: "push=?"}).Validate() == nil {
+		t.Error("a draft was accepted as the names")
+	}
+}
+
+func TestReplaySelectsTheSameProgram(t *testing.T) {
+	t.Parallel()
+	self, _ := os.Executable()
+	selected := func(line string) virtual.Config {
+		words := strings.Fields(strings.ReplaceAll(line, shell.Quote(self), "SELF"))
+		for i, word := range words { // the path of the executable may contain spaces
+			words[i] = strings.NewReplacer("SELF", self, "'", "").Replace(word)
+		}
+		var c ReplayCommand
+		if _, err := cli.NewParser("replay", &c).Parse(words); err != nil {
+			t.Fatal(err)
+		}
+		program, err := c.Output.program(c.Bin, c.DataFlag, c.RaftNames, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		program.Args = c.NodeArgs
+		return program
+	}
+	for _, bin := range []string{"", "--bin SELF "} {
+		for _, flag := range []string{
+			"", "--data-flag=--data-dir", "--data-flag=--state", "--raft-names epoch=term", "-- -x",
+		} {
+			want := selected("run " + bin + flag)
+			if again := replay.Command("run", want); !reflect.DeepEqual(selected(again), want) {
+				t.Errorf("%s is not repeated by %s", bin+flag, again)
+			}
+		}
 	}
 }

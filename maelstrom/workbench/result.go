@@ -1,7 +1,7 @@
 package workbench
 
 import (
-	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/internal/exit"
 	"maelraft/maelstrom/workbench/process"
 	"maelraft/maelstrom/workbench/report"
 )
@@ -31,24 +31,7 @@ type Result struct {
 	Challenge string `json:"challenge,omitempty"`
 	// Lesson is the title of the lesson that the test's page shows, if any.
 	Lesson string `json:"lesson,omitempty"`
-
-	// command repeats the test. Unlike Options, it has no values that the test has measured.
-	command string
-	// failure is the error that ended the test early. Run does not return it if the test still has
-	// a verdict.
-	failure error
 }
 
 // ExitCode is 0 for valid, 1 for invalid and 2 for unknown.
-func (r Result) ExitCode() int { return exitCode(r.Verdict) }
-
-func exitCode(v checker.Verdict) int {
-	switch v {
-	case checker.Valid:
-		return ExitValid
-	case checker.Invalid:
-		return ExitInvalid
-	default:
-		return ExitUnknown
-	}
-}
+func (r Result) ExitCode() int { return exit.Code(r.Verdict) }

@@ -10,6 +10,8 @@ import (
 
 	"maelraft/maelstrom/internal/base/printable"
 	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/internal/options"
+	"maelraft/maelstrom/workbench/internal/replay"
 	"maelraft/maelstrom/workbench/internal/search"
 	"maelraft/maelstrom/workbench/internal/virtual"
 	"maelraft/maelstrom/workbench/report"
@@ -47,7 +49,7 @@ func (c SearchCommand) search(ctx context.Context, out *report.Printer, s *virtu
 		return &OptionError{Option: option, Why: "it must not be negative"}
 	}
 	c.Clusters = cmp.Or(c.Clusters, search.DefaultClusters)
-	s.Seed = cmp.Or(c.Seed, drawSeed())
+	s.Seed = cmp.Or(c.Seed, options.DrawSeed())
 	out.Say("Searching %s of %s in virtual time, with seed %d",
 		printable.Count(c.Clusters, "cluster", "clusters"), describeProgram(program), s.Seed)
 	progress := newSearchProgress(os.Stderr, c.Output.Quiet)
@@ -72,7 +74,7 @@ func (c SearchCommand) search(ctx context.Context, out *report.Printer, s *virtu
 		}
 		return nil
 	}
-	r, err := playFinding(ctx, config, f)
+	r, err := replay.PlayFinding(ctx, config, f)
 	if err != nil {
 		return err
 	}
@@ -80,7 +82,7 @@ func (c SearchCommand) search(ctx context.Context, out *report.Printer, s *virtu
 	s.tell(out, r)
 	s.Finding.Cluster, s.Finding.ActionsBefore = f.Cluster, f.Unshrunk
 	s.SecondsToFind = progress.played.Seconds()
-	s.conclude(out, r, nil, c.Output.Store, findingOrigin(config, f))
+	s.conclude(out, r, nil, c.Output.Store, replay.Origin(config, f))
 	return nil
 }
 

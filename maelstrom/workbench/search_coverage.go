@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"maelraft/maelstrom/internal/base/printable"
+	"maelraft/maelstrom/workbench/internal/raftcheck"
 	"maelraft/maelstrom/workbench/internal/search"
 	"maelraft/maelstrom/workbench/report"
 )
@@ -50,7 +51,7 @@ func sayCoverage(out *report.Printer, o search.Outcome, c search.Coverage) {
 }
 
 func describeChecks(o search.Outcome, c search.Coverage) string {
-	checks := []string{fmt.Sprintf("%d of Raft's %d rules", len(c.Rules), len(ruleNames()))}
+	checks := []string{fmt.Sprintf("%d of Raft's %d rules", len(c.Rules), len(raftcheck.Rules()))}
 	if o.Served > 0 {
 		checks = append(checks, "linearizability")
 	}

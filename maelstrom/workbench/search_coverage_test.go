@@ -6,6 +6,7 @@ import (
 
 	"maelraft/maelstrom/internal/base/printable"
 	"maelraft/maelstrom/workbench/figures"
+	"maelraft/maelstrom/workbench/internal/raftcheck"
 	"maelraft/maelstrom/workbench/internal/search"
 	"maelraft/maelstrom/workbench/report"
 )
@@ -21,8 +22,9 @@ func TestCoverageFitsTheScreen(t *testing.T) {
 	c := o.Coverage(search.Config{})
 	c.CalmPassed = 1000
 	const why = "the membership changed, and with it the nodes that form a majority"
-	for n := range len(ruleNames()) {
-		c.Gaps = append(c.Gaps, search.Gap{Rules: ruleNames()[:4+n%10], Clusters: 1000, Why: why})
+	for n := range len(raftcheck.RuleNames()) {
+		c.Gaps = append(c.Gaps,
+			search.Gap{Rules: raftcheck.RuleNames()[:4+n%10], Clusters: 1000, Why: why})
 	}
 	var text strings.Builder
 	sayCoverage(report.NewPrinter(&text, false), o, c)

@@ -9,11 +9,12 @@ import (
 
 	"maelraft/maelstrom/cli"
 	"maelraft/maelstrom/internal/base/suggest"
+	"maelraft/maelstrom/workbench/internal/raftcheck"
 	"maelraft/maelstrom/workbench/internal/scenario"
 )
 
 func TestUnknownNamesGetSuggestions(t *testing.T) {
-	_, challenge := findChallenges("election")
+	_, challenge := RunChallenge(t.Context(), "election", DefaultOptions(), nil, io.Discard)
 	_, lesson := findLesson("repair")
 	commands := cli.NewParser(maelstromName, &MaelstromCommands{}).Model.Children
 	for want, err := range map[string]error{
@@ -22,10 +23,10 @@ func TestUnknownNamesGetSuggestions(t *testing.T) {
 		"did you mean raft-election?":     challenge,
 		"did you mean log-repair?":        lesson,
 		"did you mean one-vote-per-term?": WriteHelp(io.Discard, "one-vote-per-trem"),
-		"did you mean figure-8?":          with(DefaultOptions(), Options{Scenario: "election,figure8"}).Validate(),
-		"did you mean kafka?":             with(DefaultOptions(), Options{Workload: "Kafka"}).Validate(),
-		"did you mean partition?":         with(DefaultOptions(), Options{Nemesis: "kill,partiton"}).Validate(),
-		"use --challenge raft":            with(DefaultOptions(), Options{Workload: "raft"}).Validate(),
+		"did you mean figure-8?":          with(Options{Scenario: "election,figure8"}).Validate(),
+		"did you mean kafka?":             with(Options{Workload: "Kafka"}).Validate(),
+		"did you mean partition?":         with(Options{Nemesis: "kill,partiton"}).Validate(),
+		"use --challenge raft":            with(Options{Workload: "raft"}).Validate(),
 	} {
 		if !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("got %v, want %q", err, want)
@@ -42,21 +43,10 @@ func TestHelpOnScenariosAndRules(t *testing.T) {
 			t.Errorf("the scenario %s has no description", name)
 		}
 	}
-	for _, name := range slices.Concat(scenario.Names(), ruleNames(), []string{"one-vote-per-term"}) {
+	for _, name := range slices.Concat(scenario.Names(), raftcheck.RuleNames(), []string{"one-vote-per-term"}) {
 		var b strings.Builder
 		if err := WriteHelp(&b, name); err != nil || !strings.HasPrefix(b.String(), name+": a ") {
 			t.Errorf("help %s: %v, %s", name, err, &b)
-		}
-	}
-}
-
-func TestMangledFlag(t *testing.T) {
-	for word, want := range map[string]string{
-		"–node-count": "--node-count", "—rate": "--rate", "–-rate": "--rate", "–w": "-w",
-		"--rate": "", "a–b": "", "–": "", "": "",
-	} {
-		if got := mangledFlag(word); got != want {
-			t.Errorf("%q: got %q, want %q", word, got, want)
 		}
 	}
 }

@@ -7,7 +7,10 @@ import (
 	"maelraft/maelstrom/workbench/checker/isolation"
 	"maelraft/maelstrom/workbench/faults"
 	"maelraft/maelstrom/workbench/internal/course"
+	"maelraft/maelstrom/workbench/internal/options"
+	"maelraft/maelstrom/workbench/internal/raftcheck"
 	"maelraft/maelstrom/workbench/internal/scenario"
+	"maelraft/maelstrom/workbench/internal/series"
 	"maelraft/maelstrom/workbench/workload/broadcast"
 )
 
@@ -79,20 +82,20 @@ func (maelstromTest) FlagGroups() []cli.FlagGroup {
 // Completions lists the values that a shell offers for test. Package cli calls it.
 func (TestCommand) Completions() map[string][]string {
 	return map[string][]string{
-		"workload":           workloadNames,
+		"workload":           options.Workloads,
 		"challenge":          append(challengeTopics(), "all"),
 		"nemesis":            faults.Names,
 		"scenario":           append(scenario.Names(), "all"),
 		"topology":           broadcast.Topologies,
 		"consistency-models": modelNames(),
-		"watch-leader":       {watchAuto, watchOn, watchOff},
+		"watch-leader":       {options.WatchAuto, options.WatchOn, options.WatchOff},
 	}
 }
 
 // Completions lists the values that a shell offers for check. Package cli calls it.
 func (CheckCommand) Completions() map[string][]string {
 	return map[string][]string{
-		"workload":           workloadNames,
+		"workload":           options.Workloads,
 		"consistency-models": modelNames(),
 		"conventions":        {"maelstrom", "jepsen"},
 	}
@@ -100,8 +103,8 @@ func (CheckCommand) Completions() map[string][]string {
 
 // Completions lists the topics for a shell. Package cli calls it.
 func (HelpCommand) Completions() map[string][]string {
-	return map[string][]string{"topic": slices.Concat(
-		workloadNames, []string{servicesTopic}, challengeTopics(), scenario.Names(), ruleNames())}
+	return map[string][]string{"topic": slices.Concat(options.Workloads, []string{servicesTopic},
+		challengeTopics(), scenario.Names(), raftcheck.RuleNames())}
 }
 
 // Completions lists the lessons for a shell. Package cli calls it.
@@ -115,8 +118,8 @@ func (LearnCommand) Completions() map[string][]string {
 
 // challengeTopics returns the names of the challenges, the course and its stages.
 func challengeTopics() (names []string) {
-	for _, c := range challenges {
-		names = append(names, c.name)
+	for _, c := range series.Challenges() {
+		names = append(names, c.Name)
 	}
 	return append(names, course.Names()...)
 }

@@ -14,7 +14,12 @@ import (
 	"maelraft/maelstrom/internal/base/signals"
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/figures"
+	"maelraft/maelstrom/workbench/internal/exit"
+	"maelraft/maelstrom/workbench/internal/options"
+	"maelraft/maelstrom/workbench/internal/replay"
 	"maelraft/maelstrom/workbench/internal/search"
+	"maelraft/maelstrom/workbench/internal/shell"
+	"maelraft/maelstrom/workbench/internal/store"
 	"maelraft/maelstrom/workbench/internal/virtual"
 	"maelraft/maelstrom/workbench/process"
 	"maelraft/maelstrom/workbench/report"
@@ -87,7 +92,7 @@ func (o virtualOutput) run(command virtualCommand) error {
 		out.Verdict(summary.Verdict)
 	}
 	summary.Seconds = time.Since(begun).Seconds()
-	end := verdictError(exitCode(summary.Verdict), err)
+	end := exit.Error(summary.Verdict, err)
 	if o.JSON {
 		if err := summary.write(os.Stdout, end); err != nil {
 			return err
@@ -98,23 +103,23 @@ func (o virtualOutput) run(command virtualCommand) error {
 
 // write writes the document. end is the error that the command ends with, if any.
 func (s virtualSummary) write(w io.Writer, end error) error {
-	s.ExitCode, s.Error = describeExit(end)
+	s.ExitCode, s.Error = exit.Describe(end)
 	s.Reasons = append([]string{}, s.Reasons...)
-	return writeDocument(w, s)
+	return exit.WriteJSON(w, s)
 }
 
 // program validates the command line, and returns the program that it names. Without --bin, that is
 // this program's own node, with a data directory.
 func (o virtualOutput) program(bin, dataFlag, names string, args []string) (virtual.Config, error) {
-	program := virtual.Config{Bin: localPath(bin), Args: args, DataFlag: dataFlag}
-	if err := refuseStray(args); err != nil {
+	program := virtual.Config{Bin: shell.LocalPath(bin), Args: args, DataFlag: dataFlag}
+	if err := options.RefuseStray(args); err != nil {
 		return program, err
 	}
 	if o.Store == "" {
 		return program, cli.BadArguments(errors.New("--store must name a directory"))
 	}
 	var err error
-	if program.Names, err = parseRaftNames(names); err != nil {
+	if program.Names, err = options.ParseRaftNames(names); err != nil {
 		return program, cli.BadArguments(err)
 	}
 	if bin == "" {
@@ -131,22 +136,22 @@ func (o virtualOutput) program(bin, dataFlag, names string, args []string) (virt
 // describeProgram returns a program with its arguments.
 func describeProgram(program virtual.Config) string {
 	name := program.Bin
-	if isSelf(name) {
+	if shell.IsSelf(name) {
 		name = "the built-in node"
 	}
 	return strings.Join(append([]string{name}, program.Args...), " ")
 }
 
 // tell prints the story of a run, and records its finding.
-func (s *virtualSummary) tell(out *report.Printer, r *virtualRun) {
+func (s *virtualSummary) tell(out *report.Printer, r *replay.Run) {
 	out.Say("")
-	for _, line := range r.lines(out.Brief()) {
+	for _, line := range append(r.Steps(), r.Outcome(out.Brief())...) {
 		out.Say("  %s", line)
 	}
-	if f := r.finding(); f != nil {
+	if played := r.Summary(); played.Finding != nil {
 		s.Finding = &findingSummary{
-			Rule: f.Rule, Text: f.Text, Actions: len(r.played), Story: r.story,
-			Needs: r.needs.String(),
+			Rule: played.Finding.Rule, Text: played.Finding.Text, Actions: played.Actions,
+			Story: played.Story, Needs: played.Needs,
 		}
 	}
 }
@@ -154,24 +159,25 @@ func (s *virtualSummary) tell(out *report.Printer, r *virtualRun) {
 // conclude says why a run is inconclusive, stores it, and records its verdict. A write error is
 // only a warning, as in a test.
 func (s *virtualSummary) conclude(
-	out *report.Printer, r *virtualRun, inconclusive []string, root, origin string,
+	out *report.Printer, r *replay.Run, inconclusive []string, root, origin string,
 ) {
 	sayInconclusive(out, inconclusive)
-	result := r.result(s.Seed, nil, inconclusive)
+	result := r.Judge(s.Seed, nil, inconclusive)
 	s.Verdict, s.Reasons = result.Verdict, result.Reasons
-	sayAdvice(out, r.advice(result))
+	sayAdvice(out, r.Advice(result))
 	out.Say("")
-	if err := r.store(root, &result, origin); err != nil {
-		return // store has printed the warning
+	if err := r.Store(root, &result, origin); err != nil {
+		return // Store has printed the warning
 	}
-	if r.cluster.Crashed() {
-		out.Say("Logs:   %s", filepath.Join(result.Store, logsDir))
+	if r.Summary().Crashed {
+		out.Say("Logs:   %s", filepath.Join(result.Store, store.LogsDir))
 	}
 	out.Say("Report: %s", filepath.Join(result.Store, report.PageFile))
-	out.Say("Replay: %s", result.command)
-	test := gradeTest(result)
-	s.Store, s.Report, s.Command = test.Store, test.Report, test.Command
-	s.Schedule = filepath.Join(test.Store, scheduleFile)
+	out.Say("Replay: %s", result.Command)
+	dir, _ := filepath.Abs(result.Store) // after an error, the relative path has to do
+	s.Store, s.Command = cmp.Or(dir, result.Store), result.Command
+	s.Report = filepath.Join(s.Store, report.PageFile)
+	s.Schedule = filepath.Join(s.Store, replay.ScheduleFile)
 }
 
 func sayInconclusive(out *report.Printer, reasons []string) {

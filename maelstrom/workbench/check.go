@@ -1,0 +1,235 @@
+package workbench
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"strings"
+
+	"maelraft/maelstrom/internal/base/printable"
+	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/figures"
+	"maelraft/maelstrom/workbench/history"
+	"maelraft/maelstrom/workbench/internal/check"
+	"maelraft/maelstrom/workbench/internal/exit"
+	"maelraft/maelstrom/workbench/internal/judge"
+	"maelraft/maelstrom/workbench/internal/wording"
+	"maelraft/maelstrom/workbench/report"
+)
+
+// CheckOptions selects the histories to check and the rules. The tags make it a kong command.
+type CheckOptions struct {
+	// Files are the paths of the histories. The path "-" stands for the standard input.
+	Files []string `help:"History files in EDN, JSON or Jepsen's text lines, optionally gzipped; - for stdin; or run directories such as store/latest. For a directory, the verdict includes the failures that the test recorded there, such as crashes." arg:"" name:"file"`
+	// Workload and ConsistencyModels override what the files record. Maelstrom records them only
+	// in its log, but the workload can usually be inferred from the operations.
+	Workload          string `help:"Workload of the history. Default: the one that the run's files record, or that the operations identify." short:"w" placeholder:"NAME"`
+	ConsistencyModels string `help:"Consistency models that transactions must satisfy. Default: those that the run's files record, or strict-serializable." placeholder:"NAMES"`
+	// Conventions is "maelstrom" or "jepsen" to override the recognized origin of the files.
+	Conventions string `help:"Judge registers and transactions as from 'maelstrom', or as from another 'jepsen' test, Knossos or Elle. Default: recognized from the file." placeholder:"NAME"`
+	// InitialValue is the JSON of the value with which each register starts, or "" if it is empty.
+	InitialValue string `help:"Value with which each register starts, such as 0 or '\"\"'. Default: it starts empty." placeholder:"VALUE"`
+	// KeyField is history.Reader.KeyField.
+	KeyField string `help:"Field of an event that holds the key of a register, or 'none'. Default: key or k." placeholder:"NAME"`
+	// MaelstromQuirks makes the official verdict the one that counts.
+	MaelstromQuirks bool `help:"Use Maelstrom's verdict instead of the strict one."`
+	// Raft also checks the stored messages of each run.
+	Raft bool `help:"Also require the messages of a stored run to obey the rules of Raft. Needs run directories."`
+	// Quiet leaves only the final verdict line.
+	Quiet bool `help:"Print only the verdict line."`
+}
+
+// CheckResult is the outcome of a check. Its verdicts are the worst of those
+// of its histories: invalid is worse than unknown, unknown worse than valid.
+type CheckResult struct {
+	// Verdict is the one that counts: the official one with quirks, whether of the check or of a
+	// stored run, else the strict one.
+	Verdict checker.Verdict
+	// Official is what Maelstrom would say; Strict is the strict verdict.
+	Official, Strict checker.Verdict
+	// Histories has the result for each of CheckOptions.Files, in order.
+	Histories []CheckedHistory
+}
+
+// ExitCode is 0 for valid, 1 for invalid and 2 for unknown.
+func (r CheckResult) ExitCode() int { return exit.Code(r.Verdict) }
+
+// CheckedHistory is the result for one history.
+type CheckedHistory struct {
+	// File is where the history came from.
+	File string
+	// Official and Strict are the verdicts. For a history of Maelstrom or the bench, they also
+	// require that every function succeeded at least once.
+	Official, Strict checker.Verdict
+	// Quirks reports that the official verdict counts.
+	Quirks bool
+	// Causes is what the verdicts and the reasons are derived from.
+	Causes report.Causes
+	// Reasons explains why a verdict is not valid.
+	Reasons []string
+	// Notes has remarks on how the file was interpreted.
+	Notes []string
+	// Operations counts all client operations; ByFunction splits them.
+	Operations figures.Counts
+	ByFunction map[string]figures.Counts
+	// Checked is the checker's part.
+	Checked checker.Result
+	// Raft is the result for the messages, or nil without CheckOptions.Raft.
+	Raft *report.Raft
+
+	found check.Result // for the answer
+}
+
+func checkedHistory(r check.Result) CheckedHistory {
+	return CheckedHistory{
+		File: r.File, Official: r.Official, Strict: r.Strict, Quirks: r.Quirks, Causes: r.Found,
+		Reasons: r.Reasons, Notes: r.Notes, Checked: r.Checked, Raft: r.Raft,
+		Operations: r.Figures.Operations, ByFunction: r.Figures.ByFunction, found: r,
+	}
+}
+
+// verdict returns the verdict that counts.
+func (h CheckedHistory) verdict(quirks bool) checker.Verdict {
+	if quirks {
+		return h.Official
+	}
+	return h.Strict
+}
+
+// FileError is a file that cannot be read as a history.
+type FileError = history.FileError
+
+// Check reads and checks histories, and writes a report to stdout. An error means that there is no
+// verdict: a file is not a history (*FileError), which ends the check, or ctx was canceled.
+func Check(ctx context.Context, opts CheckOptions, stdout io.Writer) (CheckResult, error) {
+	if len(opts.Files) == 0 {
+		return CheckResult{}, errors.New("no history was given")
+	}
+	if err := opts.validate(); err != nil {
+		return CheckResult{}, &OptionError{Option: "check", Why: err.Error()}
+	}
+	sources := make([]check.Source, len(opts.Files))
+	for i, file := range opts.Files { // fail on a bad path before a slow check starts
+		var err error
+		if sources[i], err = check.Find(file); err != nil {
+			return CheckResult{}, err
+		}
+	}
+	out := report.NewPrinter(stdout, opts.Quiet)
+	r := CheckResult{Verdict: checker.Valid, Official: checker.Valid, Strict: checker.Valid}
+	for _, from := range sources {
+		found, err := from.Check(ctx, check.Options{
+			Workload: opts.Workload, ConsistencyModels: opts.ConsistencyModels,
+			Conventions: opts.Conventions, InitialValue: opts.InitialValue, KeyField: opts.KeyField,
+			Quirks: opts.MaelstromQuirks, Raft: opts.Raft,
+		})
+		if err != nil {
+			return CheckResult{}, err
+		}
+		h := checkedHistory(found)
+		r.Histories = append(r.Histories, h)
+		r.Official, r.Strict = checker.Worse(r.Official, h.Official), checker.Worse(r.Strict, h.Strict)
+		r.Verdict = checker.Worse(r.Verdict, h.verdict(h.Quirks))
+		if len(r.Histories) > 1 {
+			out.Say("")
+		}
+		out.Say("%s", printable.Layout(strings.TrimSuffix(h.Text(h.Quirks), "\n")))
+	}
+	out.Answer(r.answer())
+	return r, nil
+}
+
+func (o CheckOptions) validate() error {
+	if !slices.Contains([]string{"", check.Maelstrom, check.Jepsen}, o.Conventions) {
+		return fmt.Errorf("--conventions must be %s or %s, got %q",
+			check.Maelstrom, check.Jepsen, o.Conventions)
+	}
+	i := slices.Index(o.Files, check.Stdin)
+	if i >= 0 && slices.Contains(o.Files[i+1:], check.Stdin) {
+		return errors.New("the standard input (-) can be read only once")
+	}
+	return nil
+}
+
+// Text returns the report on a history.
+func (h CheckedHistory) Text(quirks bool) string {
+	var b strings.Builder
+	total := printable.Count(h.Operations.Total, "operation", "operations")
+	printable.Fprintf(&b, "%s: %s\n", h.File, total)
+	if h.Operations.Total > 0 {
+		report.WriteCounts(&b, h.Operations, h.ByFunction)
+	}
+	for _, note := range h.Notes {
+		printable.Fprintf(&b, "Note: %s\n", note)
+	}
+	report.WriteCheckedAs(&b, h.Checked, quirks, cmp.Or(h.found.Tool, "Maelstrom"))
+	report.WriteRaft(&b, h.Raft)
+	causes := h.Causes
+	if causes == nil { // the caller has built h
+		causes = report.CausesOf(h.Reasons, h.Official, h.Strict)
+	}
+	causes.Write(&b, quirks, cmp.Or(h.found.Tool, "Maelstrom"))
+	officially := h.Raft.OfficialLabel()
+	if h.found.Tool != "" {
+		officially = "as " + h.found.Tool + " judges"
+	}
+	verdicts := report.Verdicts(h.Official, h.Strict, officially, "as judged strictly")
+	printable.Fprintf(&b, "Verdict: %s\n", verdicts)
+	return b.String()
+}
+
+// answer returns the answer for the worst history that has the verdict of the whole check.
+func (r CheckResult) answer() report.Answer {
+	a := report.Answer{Verdict: r.Verdict, DetailsAbove: true}
+	alike := slices.DeleteFunc(slices.Clone(r.Histories), func(h CheckedHistory) bool {
+		return h.verdict(h.Quirks) != r.Verdict
+	})
+	h := judge.Worst(alike, func(h CheckedHistory) report.Finding { return h.found.FirstFinding() })
+	a.Finding, a.Notes = h.found.Explained, r.remarks()
+	if r.Verdict != checker.Valid {
+		a.Notes = append(h.found.Unserved.TimeoutNotes(),
+			h.Causes.Besides(h.found.Explained, h.Quirks)...)
+	}
+	if len(r.Histories) > 1 {
+		a.Scope = fmt.Sprintf("for %d of %d histories", len(alike), len(r.Histories))
+		if r.Verdict != checker.Valid {
+			a.Scope += ", first " + h.File
+		}
+	}
+	if !h.Quirks && r.Verdict != checker.Valid && h.Official == checker.Valid {
+		a.Notes = append(a.Notes, fmt.Sprintf(
+			"%s's rules accept this history. With --maelstrom-quirks, "+
+				"they determine the verdict and the exit code.", cmp.Or(h.found.Tool, "Maelstrom")))
+	}
+	for _, note := range h.Notes { // a wrong choice of the key may be the whole cause
+		if r.Verdict != checker.Valid && wording.IsAboutKeys(note) {
+			a.Notes = append(a.Notes, "Check the key: "+note+".")
+		}
+	}
+	return a
+}
+
+// remarks returns report.Result.Remarks for all histories together.
+func (r CheckResult) remarks() []string {
+	var sum report.Result
+	for _, h := range r.Histories {
+		sum.Unserved.Add(h.found.Unserved)
+		sum.NullLists += h.found.NullLists
+	}
+	return sum.Remarks()
+}
+
+// CheckCommand is the command line of maelraft check.
+type CheckCommand struct {
+	CheckOptions `embed:""`
+}
+
+// Run checks histories. kong calls it.
+func (c CheckCommand) Run() error {
+	result, err := Check(context.Background(), c.CheckOptions, os.Stdout)
+	return exit.Error(result.Verdict, err)
+}
