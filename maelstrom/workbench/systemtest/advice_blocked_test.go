@@ -1,4 +1,4 @@
-package workbench
+package systemtest
 
 import (
 	"fmt"
@@ -46,7 +46,7 @@ func failsOnMissingKey(start, failed func(*sketch)) func(*sketch) {
 
 func TestAdviceOnWaitsForErrors(t *testing.T) {
 	const blocked = `It is blocked.*thread that reads stdin`
-	long := Options{TimeLimit: 7, Rate: 10, Concurrency: "1n", Availability: "total"}
+	long := Flags{TimeLimit: 7, Rate: 10, Concurrency: "1n", Availability: "total"}
 	testAdvice(t, "unique-ids", []mistake{
 		{
 			name: "missing key", options: long,

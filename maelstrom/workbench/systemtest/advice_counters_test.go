@@ -1,4 +1,4 @@
-package workbench
+package systemtest
 
 import (
 	"testing"
@@ -89,7 +89,7 @@ func (c *storedCounter) writePlainly(m letter, from int) {
 }
 
 func TestAdviceOnStoredCounters(t *testing.T) {
-	many := Options{NodeCount: 25, Latency: 1}
+	many := Flags{NodeCount: 25, Latency: 1}
 	testAdvice(t, "g-counter", []mistake{
 		{
 			name: "stale read", options: many,
@@ -140,7 +140,7 @@ func TestAdviceOnStoredCounters(t *testing.T) {
 			evidence: `write.*\n(.*\n)?.*write`,
 		},
 		{
-			name: "no lock", options: Options{NodeCount: 1, Concurrency: "4"},
+			name: "no lock", options: Flags{NodeCount: 1, Concurrency: "4"},
 			node:       inService("lin-kv", func(c *storedCounter) { c.write = c.writePlainly }),
 			mendedNode: counterInLinKV,
 			rule:       "overwrittenCounter", advice: `Write with cas from`,
@@ -216,7 +216,7 @@ func TestAdviceOnStoredCounters(t *testing.T) {
 			evidence:   `add: delta(?s:.*)cas_ok\n.*cas_ok\n.*add_ok`,
 		},
 		{
-			name: "created by a write", options: Options{NodeCount: 4, Latency: 100},
+			name: "created by a write", options: Flags{NodeCount: 4, Latency: 100},
 			node: inService("lin-kv", func(c *storedCounter) {
 				c.on["add"] = func(m letter) {
 					c.call(c.service, "read", fields{"key": c.key}, func(got letter) {
@@ -232,7 +232,7 @@ func TestAdviceOnStoredCounters(t *testing.T) {
 			rule:       "overwrittenCounter", advice: `Remove this plain write`,
 		},
 		{
-			name: "lww-kv", options: Options{NodeCount: 5, MaelstromQuirks: true},
+			name: "lww-kv", options: Flags{NodeCount: 5, MaelstromQuirks: true},
 			node: keyPerNode("lww-kv"), mendedNode: keyPerNode("lin-kv"),
 			rule: "staleCounter", advice: `Keep the counter in lin-kv`, evidence: `stale`,
 		},
@@ -309,7 +309,7 @@ func TestAdviceOnGossipedCounters(t *testing.T) {
 		replace = func(_, got int) int { return got }
 		ignore  = func(have, _ int) int { return have }
 		same    = func(delta int) int { return delta }
-		signed  = Options{Workload: "pn-counter"}
+		signed  = Flags{Workload: "pn-counter"}
 	)
 	testAdvice(t, "g-counter", []mistake{
 		{

@@ -1,4 +1,4 @@
-package workbench
+package systemtest
 
 import (
 	"fmt"
@@ -74,18 +74,18 @@ func TestAdviceOnDroppedCounts(t *testing.T) {
 		sendCounts   = `send counts instead, and resend them periodically`
 	)
 	// With this seed, a partition lasts to the end of the load.
-	cut := Options{Nemesis: "partition", NemesisInterval: 2, TimeLimit: 7, Rate: 20, Seed: 5}
-	ring := with(cut, Options{NodeCount: 5, Seed: 3, TimeLimit: 3})
-	signed := with(cut, Options{Workload: "pn-counter"})
+	cut := Flags{Nemesis: "partition", NemesisInterval: 2, TimeLimit: 7, Rate: 20, Seed: 5}
+	ring := cut.With(Flags{NodeCount: 5, Seed: 3, TimeLimit: 3})
+	signed := cut.With(Flags{Workload: "pn-counter"})
 	testAdvice(t, "g-counter", []mistake{
 		{
-			name: "own count", options: with(cut, Options{Seed: 2}),
+			name: "own count", options: cut.With(Flags{Seed: 2}),
 			node:   sentAfterAdds((*eagerCounter).sendOwn),
 			advice: resendCounts, rule: "lastGossip",
 			evidence: `\(dropped\)\n.*never sent its count`,
 		},
 		{
-			name: "all counts", options: with(ring, Options{Workload: "pn-counter"}),
+			name: "all counts", options: ring.With(Flags{Workload: "pn-counter"}),
 			node:   sentAfterAdds((*eagerCounter).sendAll),
 			advice: resendCounts, rule: "lastGossip", evidence: `never sent its count`,
 		},

@@ -1,4 +1,4 @@
-package workbench
+package systemtest
 
 import (
 	"fmt"
@@ -87,7 +87,7 @@ func exceptionsIn(f report.Finding) (cited string, namesLog bool) {
 func TestExceptionsOfFailedOperations(t *testing.T) {
 	const endsEarly = "ends with this exception"
 	raising := onEcho(func(n *sketch, _ letter) { n.raise("Handler") })
-	allServed := with(twoRounds, total)
+	allServed := twoRounds.With(total)
 	echo := func(n *sketch, m letter) { n.ok(m, payloadOf(m)) }
 	testAdvice(t, "echo", []mistake{
 		{
@@ -118,7 +118,7 @@ func TestExceptionsOfFailedOperations(t *testing.T) {
 			check:      cites(""),
 		},
 		{
-			name: "of a timer", options: with(twoRounds, Options{Workload: "broadcast"}),
+			name: "of a timer", options: twoRounds.With(Flags{Workload: "broadcast"}),
 			node: func(n *sketch) {
 				if floodingOnce(n); !n.mended {
 					delete(n.on, "broadcast")
@@ -184,7 +184,7 @@ func TestExceptionsOfFailedOperations(t *testing.T) {
 }
 
 func TestExceptionsOfOperationsThatSucceeded(t *testing.T) {
-	line, appends := Options{Topology: "line"}, Options{Workload: "txn-list-append", Latency: 2}
+	line, appends := Flags{Topology: "line"}, Flags{Workload: "txn-list-append", Latency: 2}
 	local := func(change func(*sketch)) func(*sketch) {
 		return func(n *sketch) { newSetNode(n); change(n) }
 	}
@@ -258,7 +258,7 @@ func TestExceptionsOfOperationsThatSucceeded(t *testing.T) {
 			rule:       "elementNotSpread", advice: oneHop.advice, check: cites(""),
 		},
 		{
-			name: "that may end the retries", options: with(line, cutOften),
+			name: "that may end the retries", options: line.With(cutOften),
 			node: flooding(func(s *setNode) {
 				s.after(time.Second, func() { s.raise("Retry") })
 			}),
@@ -279,7 +279,7 @@ Traceback (most recent call last):
   File "/app/node.py", line 9, in handle
 TypeError: 'NoneType' object is not subscriptable`
 	testAdvice(t, "echo", []mistake{{
-		name: "bug in an except block", options: Options{NodeCount: 1, TimeLimit: 7, Rate: 10},
+		name: "bug in an except block", options: Flags{NodeCount: 1, TimeLimit: 7, Rate: 10},
 		node: func(n *sketch) {
 			n.on["echo"] = func(m letter) {
 				if n.mended {

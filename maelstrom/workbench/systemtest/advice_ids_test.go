@@ -1,4 +1,4 @@
-package workbench
+package systemtest
 
 import (
 	"fmt"
@@ -23,7 +23,7 @@ var counting = generating(func(n *sketch, _ letter, count int) any {
 })
 
 func TestAdviceOnIDs(t *testing.T) {
-	crowded := Options{NodeCount: 1, Concurrency: "4"}
+	crowded := Flags{NodeCount: 1, Concurrency: "4"}
 	testAdvice(t, "unique-ids", []mistake{
 		{
 			name: "counter", node: counting,
@@ -50,7 +50,7 @@ func TestAdviceOnIDs(t *testing.T) {
 			evidence: `returned`,
 		},
 		{
-			name: "no separator", options: Options{NodeCount: 12, Rate: 300},
+			name: "no separator", options: Flags{NodeCount: 12, Rate: 300},
 			node: generating(func(n *sketch, _ letter, count int) any {
 				return fmt.Sprint(n.id, ifMended(n, "-", ""), count)
 			}),
@@ -91,7 +91,7 @@ func TestAdviceOnIDs(t *testing.T) {
 		},
 		{
 			// A string alone would not make it unique.
-			name: "scaled clock", options: Options{NodeCount: 1},
+			name: "scaled clock", options: Flags{NodeCount: 1},
 			node: generating(func(n *sketch, _ letter, count int) any {
 				id := time.Now().Unix()*1e9 + 1e6
 				return ifMended[any](n, fmt.Sprint(id, "-", count), id)
@@ -148,7 +148,7 @@ func TestAdviceOnIDs(t *testing.T) {
 		},
 		{
 			name:    "wraps around between kills",
-			options: with(killedOften, Options{NodeCount: 1, Rate: 50}),
+			options: killedOften.With(Flags{NodeCount: 1, Rate: 50}),
 			node: func(n *sketch) {
 				afterRestarts(func(count int) int {
 					return ifMended(n, count, min(count-1, 10+(count-1)%5))

@@ -1,4 +1,4 @@
-package workbench
+package systemtest
 
 import (
 	"fmt"
@@ -106,8 +106,8 @@ func copyingSends(l *logNode) {
 }
 
 func TestAdviceOnLogs(t *testing.T) {
-	one := Options{NodeCount: 1, KeyCount: 2, Rate: 200}
-	two := with(one, Options{NodeCount: 2})
+	one := Flags{NodeCount: 1, KeyCount: 2, Rate: 200}
+	two := one.With(Flags{NodeCount: 2})
 	testAdvice(t, "kafka", []mistake{
 		{
 			name: "exclusive poll", options: one,
@@ -179,7 +179,7 @@ func TestAdviceOnLogs(t *testing.T) {
 			evidence:   `\[10,11\].*\[9,10\]`,
 		},
 		{
-			name: "no lock", options: with(one, Options{Concurrency: "4"}),
+			name: "no lock", options: one.With(Flags{Concurrency: "4"}),
 			node: logging(func(l *logNode) {
 				l.on["send"] = func(m letter) {
 					offset := len(l.logs[m.body.Get("key").Str])
@@ -193,7 +193,7 @@ func TestAdviceOnLogs(t *testing.T) {
 			evidence:   `send_ok`,
 		},
 		{
-			name: "failed cas ignored", options: with(two, Options{Concurrency: "2"}),
+			name: "failed cas ignored", options: two.With(Flags{Concurrency: "2"}),
 			node: logging(func(l *logNode) {
 				l.on["send"] = func(m letter) {
 					key := m.body.Get("key").Str
@@ -262,7 +262,7 @@ func TestAdviceOnLogs(t *testing.T) {
 			evidence: `list_committed_offsets_ok: offsets {"\d":0`,
 		},
 		{
-			name: "copies sent once", options: with(two, cutOften),
+			name: "copies sent once", options: two.With(cutOften),
 			node: logging(func(l *logNode) {
 				l.on["copy"] = func(m letter) { l.store(m) }
 				send := l.on["send"]
@@ -300,7 +300,7 @@ func TestAdviceOnLogs(t *testing.T) {
 			rule: "commitKeptLocally", advice: `send them to the other nodes`,
 		},
 		{
-			name: "numbered copies sent once", options: with(cutOften, Options{NodeCount: 2}),
+			name: "numbered copies sent once", options: cutOften.With(Flags{NodeCount: 2}),
 			node: logging(copyingSends),
 			rule: "sendNotSpread", advice: `Resend each update until`, evidence: `dropped`,
 		},
@@ -333,7 +333,7 @@ func hidesLastMessage(n *sketch) {
 func TestAdviceOnEmptyPolls(t *testing.T) {
 	testAdvice(t, "kafka", []mistake{{
 		name: "only message hidden", node: hidesLastMessage,
-		options:  Options{NodeCount: 1, Rate: 5, MaelstromQuirks: true, Seed: 1},
+		options:  Flags{NodeCount: 1, Rate: 5, MaelstromQuirks: true, Seed: 1},
 		evidence: `n0 acknowledged \d+ at offset 0 of key \d+, but every successful poll`,
 	}})
 }

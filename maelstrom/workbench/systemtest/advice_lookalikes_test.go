@@ -1,4 +1,4 @@
-package workbench
+package systemtest
 
 import (
 	"slices"
@@ -49,7 +49,7 @@ func TestAdviceOnLookalikeCounters(t *testing.T) {
 }
 
 func TestAdviceOnLookalikeSets(t *testing.T) {
-	brief := Options{NodeCount: 2, Rate: 10, TimeLimit: 1}
+	brief := Flags{NodeCount: 2, Rate: 10, TimeLimit: 1}
 	storesNothing := flooding(func(s *setNode) {
 		s.on["broadcast"] = func(m letter) { s.ok(m, nil) }
 	})
@@ -66,7 +66,7 @@ func TestAdviceOnLookalikeSets(t *testing.T) {
 			evidence:   `n2 -> c\d+  read_ok: messages \[\]`,
 		},
 		{
-			name: "killed while empty", options: with(killedOften, Options{NodeCount: 1}),
+			name: "killed while empty", options: killedOften.With(Flags{NodeCount: 1}),
 			node: storesNothing, mendedNode: floodingOnce, mendedOptions: withDirectory,
 			evidence: `\[\]`,
 		},
@@ -85,7 +85,7 @@ func TestAdviceOnLookalikeSets(t *testing.T) {
 			rule: "forwardingLoop", advice: `send back.*first time`, evidence: `gossip: message`,
 		},
 		{
-			name: "forwards the wrong field", options: Options{Topology: "line"},
+			name: "forwards the wrong field", options: Flags{Topology: "line"},
 			node: flooding(func(s *setNode) {
 				spread := s.spread
 				s.spread = func(message int, from string) {
@@ -111,7 +111,7 @@ func TestAdviceOnLookalikeSets(t *testing.T) {
 			rule: "elementNotSpread", advice: `never send anything to n2`, evidence: `to n2`,
 		},
 		{
-			name: "clears what it has sent", options: Options{NodeCount: 2, Rate: 5, TimeLimit: 60},
+			name: "clears what it has sent", options: Flags{NodeCount: 2, Rate: 5, TimeLimit: 60},
 			node: func(n *sketch) {
 				s := newSetNode(n)
 				var batch []int
@@ -129,9 +129,9 @@ func TestAdviceOnLookalikeSets(t *testing.T) {
 }
 
 func TestAdviceOnOtherLookalikes(t *testing.T) {
-	echo := with(total, Options{Workload: "echo", Concurrency: "1"})
-	crowded := Options{NodeCount: 1, Concurrency: "8", KeyCount: 1}
-	registers := Options{
+	echo := total.With(Flags{Workload: "echo", Concurrency: "1"})
+	crowded := Flags{NodeCount: 1, Concurrency: "8", KeyCount: 1}
+	registers := Flags{
 		Workload: "txn-rw-register", NodeCount: 2, KeyCount: 3,
 		ConsistencyModels: "read-uncommitted",
 	}
@@ -156,7 +156,7 @@ func TestAdviceOnOtherLookalikes(t *testing.T) {
 			evidence:   `offsets {}`,
 		},
 		{
-			name: "stale read of another key", options: Options{NodeCount: 2},
+			name: "stale read of another key", options: Flags{NodeCount: 2},
 			node: logging(func(l *logNode) {
 				l.atLeader("send", "commit_offsets", "list_committed_offsets")
 				if l.id == "n0" {
@@ -181,7 +181,7 @@ func TestAdviceOnOtherLookalikes(t *testing.T) {
 			evidence:   `copy: txn`,
 		},
 		{
-			name: "retries a wrong cas", options: with(echo, oneClient),
+			name: "retries a wrong cas", options: echo.With(oneClient),
 			node: onEcho(func(n *sketch, m letter) {
 				cas := fields{"key": 1, "from": 1, "to": 2, "create_if_not_exists": true}
 				n.call("lin-kv", "cas", cas, nil)
@@ -193,7 +193,7 @@ func TestAdviceOnOtherLookalikes(t *testing.T) {
 			evidence:   `code 22`,
 		},
 		{
-			name: "retries, but ignores the reply", options: with(echo, cutOften),
+			name: "retries, but ignores the reply", options: echo.With(cutOften),
 			node: func(n *sketch) {
 				n.on["ask"] = func(m letter) { n.ok(m, nil) }
 				n.on["echo"] = func(m letter) {

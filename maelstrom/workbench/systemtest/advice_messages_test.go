@@ -1,4 +1,4 @@
-package workbench
+package systemtest
 
 import (
 	"os"
@@ -11,7 +11,7 @@ import (
 	"maelraft/maelstrom/workbench/report"
 )
 
-var oneClient = Options{NodeCount: 1, Concurrency: "1"}
+var oneClient = Flags{NodeCount: 1, Concurrency: "1"}
 
 // countingUp writes to lin-kv 20 times for each echo, and then fails.
 var countingUp = mistake{
@@ -43,7 +43,7 @@ func TestEvidenceHasTheOperationsMessages(t *testing.T) {
 	testAdvice(t, "echo", []mistake{
 		countingUp,
 		{
-			name: "setup", options: Options{Workload: "broadcast"},
+			name: "setup", options: Flags{Workload: "broadcast"},
 			node: func(n *sketch) {
 				delete(n.on, "topology")
 			},
@@ -75,7 +75,7 @@ func TestEvidenceHasTheOperationsMessages(t *testing.T) {
 		},
 		{
 			name:    "overlapping requests",
-			options: with(oneClient, Options{Concurrency: "2", Latency: 100}),
+			options: oneClient.With(Flags{Concurrency: "2", Latency: 100}),
 			node:    askThenFail, mendedNode: echoing,
 			evidence: `\? n0 -> lin-tso  ts => ts_ok: ts 1(?s:.*)another request`,
 		},
@@ -92,7 +92,7 @@ func TestEvidenceHasTheOperationsMessages(t *testing.T) {
 		},
 		{
 			name:    "requests for other elements",
-			options: Options{Workload: "broadcast", NodeCount: 1, Concurrency: "8", Latency: 200},
+			options: Flags{Workload: "broadcast", NodeCount: 1, Concurrency: "8", Latency: 200},
 			node: flooding(func(s *setNode) {
 				s.on["broadcast"] = func(m letter) {
 					write := fields{"key": m.int("message"), "value": 1}
@@ -103,7 +103,7 @@ func TestEvidenceHasTheOperationsMessages(t *testing.T) {
 			evidence:   `broadcast: message 0\n.*key 0, value 1 => write_ok\n.*code 13`,
 		},
 		{
-			name: "calls after the reply", options: Options{Workload: "broadcast"},
+			name: "calls after the reply", options: Flags{Workload: "broadcast"},
 			node: flooding(func(s *setNode) {
 				s.on["gossip"] = func(letter) {}
 				s.spread = func(message int, _ string) {
@@ -128,7 +128,7 @@ func TestEvidenceHasTheReadThatLacksAnUpdate(t *testing.T) {
 				`.*poll: offsets {"\d+":0,...}\n.*poll_ok: msgs {}`,
 		},
 		{
-			name: "read", options: with(oneClient, Options{Workload: "broadcast"}),
+			name: "read", options: oneClient.With(Flags{Workload: "broadcast"}),
 			node: flooding(func(s *setNode) {
 				s.on["broadcast"] = func(m letter) { s.ok(m, nil) }
 			}),
@@ -137,7 +137,7 @@ func TestEvidenceHasTheReadThatLacksAnUpdate(t *testing.T) {
 		},
 		{
 			name: "transaction",
-			options: with(oneClient, Options{
+			options: oneClient.With(Flags{
 				Workload: "txn-rw-register", ConsistencyModels: "read-uncommitted",
 			}),
 			node: func(n *sketch) {
@@ -183,7 +183,7 @@ func TestStaleTransactionHasTheLastTranscript(t *testing.T) {
 func TestFailedTransactionsPrecedeTheEmptyGraph(t *testing.T) {
 	t.Parallel()
 	failing := func(n *sketch) { n.on["txn"] = func(m letter) { n.fail(m, 13) } }
-	r, text := mistake{node: failing, options: Options{MaelstromQuirks: true}}.
+	r, text := mistake{node: failing, options: Flags{MaelstromQuirks: true}}.
 		run(t, "txn-rw-register")
 	wantInAnswer(t, text, "no txn operation succeeded", "error: code 13")
 	if r.Checked.Official.Counts["empty-transaction-graph"] == 0 {
@@ -232,7 +232,7 @@ func TestAdviceAccountsForTheOperation(t *testing.T) {
 		},
 		{
 			name:    "undelivered, but only late",
-			options: Options{Workload: "broadcast", Latency: 1000},
+			options: Flags{Workload: "broadcast", Latency: 1000},
 			node: func(n *sketch) {
 				s := newSetNode(n)
 				n.after(11500*time.Millisecond, func() {
@@ -249,7 +249,7 @@ func TestAdviceAccountsForTheOperation(t *testing.T) {
 		},
 		{
 			name:    "handles an error, and fails later",
-			options: with(oneClient, Options{Workload: "echo"}),
+			options: oneClient.With(Flags{Workload: "echo"}),
 			node: onEcho(func(n *sketch, m letter) {
 				n.call("lin-kv", "read", fields{"key": 1}, func(letter) {
 					n.call("lin-tso", "ts", nil, func(letter) { n.fail(m, 13) })

@@ -1,4 +1,4 @@
-package workbench
+package systemtest
 
 import (
 	"fmt"
@@ -32,8 +32,8 @@ func garbling(node func(*sketch), pattern, replacement string) func(*sketch) {
 // In virtual time the bench cannot see whether a node reads or flushes, so scripts/explain has the
 // nodes that do not answer init.
 func TestAdviceOnTheProtocol(t *testing.T) {
-	one := Options{NodeCount: 1}
-	appends := with(one, Options{Workload: "txn-list-append"})
+	one := Flags{NodeCount: 1}
+	appends := one.With(Flags{Workload: "txn-list-append"})
 	readAsAppend := garbling(inOwnMemory, `\["r",`, `["append",`)
 	testAdvice(t, "echo", []mistake{
 		{
@@ -60,14 +60,14 @@ func TestAdviceOnTheProtocol(t *testing.T) {
 			evidence: `type(?s:.*)echo_ok`,
 		},
 		{
-			name: "wrong field", options: Options{Workload: "broadcast"},
+			name: "wrong field", options: Flags{Workload: "broadcast"},
 			node:     garbling(floodingOnce, `"messages"`, `"message"`),
 			evidence: `"messages"`,
 		},
 		{name: "read as append", options: appends, node: readAsAppend, evidence: `answers r `},
 		{
 			name: "read as append, as maelstrom", linked: true,
-			options: Options{Workload: "txn-list-append", Nodes: []string{"n1"}},
+			options: Flags{Workload: "txn-list-append", Nodes: []string{"n1"}},
 			node:    readAsAppend, evidence: `answers r `,
 		},
 	})
@@ -88,7 +88,7 @@ func TestAdviceOnClosedClients(t *testing.T) {
 			}
 		}
 	}
-	alone := Options{
+	alone := Flags{
 		NodeCount: 1, Concurrency: "1", TimeLimit: 13, Rate: 5, Availability: "total",
 		MaelstromQuirks: true,
 	}

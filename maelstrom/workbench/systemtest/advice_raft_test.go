@@ -1,11 +1,15 @@
-package workbench
+package systemtest
 
-import "testing"
+import (
+	"testing"
+
+	"maelraft/maelstrom/workbench/internal/options"
+)
 
 // TestScenariosExposeBugs has more bugs, and internal/diagnosis tests the advice on each.
 func TestAdviceOnRaft(t *testing.T) {
-	scenario := func(name string) Options {
-		return Options{Raft: true, Scenario: name, NodeCount: scenarioNodes, TimeLimit: 30}
+	scenario := func(name string) Flags {
+		return Flags{Raft: true, Scenario: name, NodeCount: options.ScenarioNodes, TimeLimit: 30}
 	}
 	testAdvice(t, "lin-kv", []mistake{
 		{

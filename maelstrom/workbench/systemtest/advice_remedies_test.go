@@ -1,4 +1,4 @@
-package workbench
+package systemtest
 
 import (
 	"testing"
@@ -11,11 +11,11 @@ import (
 func TestRemedyFitsTheCounter(t *testing.T) {
 	var (
 		plus   = func(have, got int) int { return have + got }
-		signed = Options{Workload: "pn-counter"}
+		signed = Flags{Workload: "pn-counter"}
 	)
 	testAdvice(t, "g-counter", []mistake{
 		{
-			name: "adds signed counts", options: with(signed, Options{Seed: 1}),
+			name: "adds signed counts", options: signed.With(Flags{Seed: 1}),
 			node:       gossiped(plus, func(delta int) int { return delta }),
 			mendedNode: twoCountsPerNode,
 			rule:       "repeatsAdded", advice: `same add again.*two separate counts`,
@@ -46,7 +46,7 @@ func TestRemedyFitsTheCounter(t *testing.T) {
 			rule:       "staleCounter", advice: `cached value`, evidence: `own memory`,
 		},
 		{
-			name: "idle cas", options: Options{NodeCount: 25},
+			name: "idle cas", options: Flags{NodeCount: 25},
 			node: inService("seq-kv", func(c *storedCounter) {
 				c.on["read"] = func(m letter) {
 					c.read(func(value int) { // a read has no delta, so its cas changes nothing
@@ -95,7 +95,7 @@ func TestRemedyFitsTheCounter(t *testing.T) {
 func TestRemedyFitsTheSpread(t *testing.T) {
 	testAdvice(t, "broadcast", []mistake{
 		{
-			name: "sends to one peer in turn", options: Options{NodeCount: 5},
+			name: "sends to one peer in turn", options: Flags{NodeCount: 5},
 			node: func(n *sketch) {
 				s := newSetNode(n)
 				s.on["gossip"] = func(m letter) { s.has = append(s.has, m.int("message")) }
@@ -108,10 +108,10 @@ func TestRemedyFitsTheSpread(t *testing.T) {
 }
 
 func TestRemedyFitsTheWait(t *testing.T) {
-	longCut := Options{Nemesis: "partition", NemesisInterval: 20, TimeLimit: 40, Rate: 5}
+	longCut := Flags{Nemesis: "partition", NemesisInterval: 20, TimeLimit: 40, Rate: 5}
 	testAdvice(t, "echo", []mistake{
 		{
-			name: "partition outlasts the client", options: with(longCut, total),
+			name: "partition outlasts the client", options: longCut.With(total),
 			node: onEcho(func(n *sketch, m letter) {
 				n.call(n.peers[0], "ping", nil, func(letter) { echoBack(n, m) })
 			}),
@@ -124,7 +124,7 @@ func TestRemedyFitsTheWait(t *testing.T) {
 		},
 		{
 			name:    "blocks, but an idle peer did not answer either",
-			options: Options{NodeCount: 2, Rate: 4},
+			options: Flags{NodeCount: 2, Rate: 4},
 			node: onEcho(func(n *sketch, m letter) {
 				n.call(n.peers[0], "copy", payloadOf(m), nil)
 				n.deaf = true
@@ -142,7 +142,7 @@ func TestRemedyFitsTheWait(t *testing.T) {
 		},
 		{
 			name:    "forwarded requests are ignored",
-			options: Options{Workload: "lin-kv", NodeCount: 2},
+			options: Flags{Workload: "lin-kv", NodeCount: 2},
 			node: func(n *sketch) {
 				for _, kind := range []string{"read", "write", "cas"} {
 					n.on[kind] = func(m letter) {
@@ -158,7 +158,7 @@ func TestRemedyFitsTheWait(t *testing.T) {
 			evidence: `n\d -> n\d`, check: lacks(`without waiting`),
 		},
 		{
-			name: "needs the peer's answer", options: Options{Workload: "lin-kv", NodeCount: 2},
+			name: "needs the peer's answer", options: Flags{Workload: "lin-kv", NodeCount: 2},
 			node: func(n *sketch) {
 				viaService("lin-kv")(n)
 				for _, kind := range []string{"read", "write", "cas"} {

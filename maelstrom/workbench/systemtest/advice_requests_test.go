@@ -1,4 +1,4 @@
-package workbench
+package systemtest
 
 import (
 	"fmt"
@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/internal/judge"
 	"maelraft/maelstrom/workbench/network"
 )
 
@@ -33,16 +34,16 @@ func copying(n *sketch) {
 }
 
 var (
-	total       = Options{Availability: "total"}
-	manyClients = Options{Availability: "total", Concurrency: "3n", Rate: 500}
+	total       = Flags{Availability: "total"}
+	manyClients = Flags{Availability: "total", Concurrency: "3n", Rate: 500}
 	// twoRounds lasts for more than one timeout of a client.
-	twoRounds = Options{TimeLimit: 7, Rate: 10}
+	twoRounds = Flags{TimeLimit: 7, Rate: 10}
 )
 
 func TestAdviceOnTimeouts(t *testing.T) {
 	testAdvice(t, "echo", []mistake{
 		{
-			name: "lock never released", options: with(twoRounds, Options{Workload: "broadcast"}),
+			name: "lock never released", options: twoRounds.With(Flags{Workload: "broadcast"}),
 			node: func(n *sketch) {
 				newSetNode(n)
 				n.on["broadcast"] = func(letter) { n.deaf = true }
@@ -74,7 +75,7 @@ func TestAdviceOnTimeouts(t *testing.T) {
 			evidence: `answered none`,
 		},
 		{
-			name: "no handler, but periodic requests", options: with(twoRounds, Options{Seed: 2}),
+			name: "no handler, but periodic requests", options: twoRounds.With(Flags{Seed: 2}),
 			node: func(n *sketch) {
 				if n.mended {
 					echoing(n)
@@ -105,7 +106,7 @@ func TestAdviceOnTimeouts(t *testing.T) {
 		},
 		{
 			name:    "deadlock",
-			options: with(twoRounds, Options{NodeCount: 2, Rate: 1000, Latency: 100}),
+			options: twoRounds.With(Flags{NodeCount: 2, Rate: 1000, Latency: 100}),
 			node: onEcho(func(n *sketch, m letter) {
 				n.after(10*time.Millisecond, func() {
 					n.call(n.peers[0], "ping", nil, func(letter) { echoBack(n, m) })
@@ -143,7 +144,7 @@ func TestAdviceOnTimeouts(t *testing.T) {
 			evidence:   `ping_ok.*\n.*sent no reply`,
 		},
 		{
-			name: "retries the same cas", options: with(twoRounds, Options{Latency: 100}),
+			name: "retries the same cas", options: twoRounds.With(Flags{Latency: 100}),
 			node: onEcho(func(n *sketch, m letter) {
 				var try func(letter)
 				try = func(letter) {
@@ -156,7 +157,7 @@ func TestAdviceOnTimeouts(t *testing.T) {
 		},
 		{
 			name:    "waits beyond a partition",
-			options: with(with(cutOften, total), Options{TimeLimit: 20, Rate: 5}),
+			options: cutOften.With(total).With(Flags{TimeLimit: 20, Rate: 5}),
 			node: onEcho(func(n *sketch, m letter) {
 				n.call(n.peers[0], "ping", nil, func(letter) { echoBack(n, m) })
 			}),
@@ -168,7 +169,7 @@ func TestAdviceOnTimeouts(t *testing.T) {
 		},
 		{
 			name: "retries beyond a partition",
-			options: Options{
+			options: Flags{
 				Nemesis:         "partition",
 				NemesisInterval: 8,
 				TimeLimit:       30,
@@ -205,7 +206,7 @@ func TestAdviceOnTimeouts(t *testing.T) {
 			evidence:   `echo_ok.*\(after 5.1`,
 		},
 		{
-			name: "stops answering", options: with(twoRounds, total),
+			name: "stops answering", options: twoRounds.With(total),
 			node: func(n *sketch) {
 				n.on["echo"] = func(m letter) { echoBack(n, m); n.deaf = m.int("msg_id") == 3 }
 			},
@@ -233,7 +234,7 @@ func TestAdviceOnTimeouts(t *testing.T) {
 		},
 		{
 			name:    "waits for gossip on the thread that reads",
-			options: Options{Workload: "broadcast"},
+			options: Flags{Workload: "broadcast"},
 			node: flooding(func(s *setNode) {
 				s.acknowledge("gossip")
 				s.on["broadcast"] = func(m letter) {
@@ -335,7 +336,7 @@ func TestAdviceOnErrors(t *testing.T) {
 			evidence: `copy => error`,
 		},
 		{
-			name: "gives up beyond a partition", options: with(cutOften, total),
+			name: "gives up beyond a partition", options: cutOften.With(total),
 			node: onEcho(func(n *sketch, m letter) {
 				done := false
 				n.call(n.peers[0], "ping", nil, func(letter) { done = true; echoBack(n, m) })
@@ -349,19 +350,19 @@ func TestAdviceOnErrors(t *testing.T) {
 			evidence:   `\(dropped\).*\n.*code 13`,
 		},
 		{
-			name: "no topology", options: Options{Workload: "broadcast"},
+			name: "no topology", options: Flags{Workload: "broadcast"},
 			node:       func(n *sketch) { n.on["topology"] = func(m letter) { n.fail(m, 10) } },
 			mendedNode: floodingOnce,
 			rule:       "ownError", advice: `does not support topology.*add a handler`,
 			evidence: `cannot begin`,
 		},
 		{
-			name: "refusals miss --availability", options: with(total, Options{Workload: "lin-kv"}),
-			node: viaService("lin-kv"), mendedOptions: Options{Availability: "0.1"},
+			name: "refusals miss --availability", options: total.With(Flags{Workload: "lin-kv"}),
+			node: viaService("lin-kv"), mendedOptions: Flags{Availability: "0.1"},
 			rule: "ownError", advice: `are correct answers.*Lower it`, evidence: `--availability`,
 		},
 		{
-			name: "no cas", options: Options{Workload: "lin-kv", NodeCount: 1},
+			name: "no cas", options: Flags{Workload: "lin-kv", NodeCount: 1},
 			node: func(n *sketch) {
 				if ownRegisters(n, func(fields) {}); !n.mended {
 					n.on["cas"] = func(m letter) { n.fail(m, 10) }
@@ -370,18 +371,18 @@ func TestAdviceOnErrors(t *testing.T) {
 			rule: "ownError", advice: `does not support cas: add a handler`, evidence: `code 10`,
 		},
 		{
-			name: "key not seen yet", options: with(total, Options{NodeCount: 2, Concurrency: "1"}),
+			name: "key not seen yet", options: total.With(Flags{NodeCount: 2, Concurrency: "1"}),
 			node: echoViaPeer,
 			rule: "errorPassedOn", advice: `[Rr]ead it again until it appears`, evidence: `stale`,
 		},
 		{
 			name:    "cas cannot create the key",
-			options: Options{Workload: "unique-ids", NodeCount: 1},
+			options: Flags{Workload: "unique-ids", NodeCount: 1},
 			node:    countingInLinKV(false, true), mendedNode: countingInLinKV(true, true),
 			rule: "errorPassedOn", advice: `[Ss]et create_if_not_exists`, evidence: `code 20`,
 		},
 		{
-			name: "failed cas passed on", options: with(total, Options{Workload: "unique-ids"}),
+			name: "failed cas passed on", options: total.With(Flags{Workload: "unique-ids"}),
 			node: countingInLinKV(true, false), mendedNode: countingInLinKV(true, true),
 			rule: "errorPassedOn", advice: `[Rr]ead it again, and retry the cas`,
 			evidence: `code 22`,
@@ -415,11 +416,13 @@ func TestNoAdviceWithoutEvidence(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		mistake
-		prepare func(*bench)
+		prepare func(*machine)
 	}{
 		"busy": {oneHop, starveIn(finalPhase)},
-		"no journal": {localSet, func(b *bench) {
-			_ = os.Remove(filepath.Join(b.dir, network.MessagesFile))
+		"no journal": {localSet, func(m *machine) {
+			m.Ended = func(e *judge.Evidence) {
+				_ = os.Remove(filepath.Join(e.Dir, network.MessagesFile))
+			}
 		}},
 	} {
 		r, _ := c.run(t, "broadcast", c.prepare)

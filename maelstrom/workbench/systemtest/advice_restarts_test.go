@@ -1,8 +1,7 @@
-package workbench
+package systemtest
 
 import (
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -25,7 +24,7 @@ var forgetful = map[string]func(*sketch){
 }
 
 // withDirectory is the remedy that the advice names for a node without a data directory.
-var withDirectory = Options{DataFlag: "--data-dir"}
+var withDirectory = Flags{DataFlag: "--data-dir"}
 
 // summing returns a counter that starts at a value.
 func summing(initial int) func(*sketch) {
@@ -37,35 +36,26 @@ func summing(initial int) func(*sketch) {
 }
 
 // adviceAfterKills returns the advice on the last screen of a test that kills a single node.
-func adviceAfterKills(t *testing.T, workload string, node func(*sketch), o Options) string {
+func adviceAfterKills(t *testing.T, workload string, node func(*sketch), o Flags) string {
 	t.Helper()
 	o.NodeCount, o.Rate = 1, 20
-	r, _ := mistake{name: workload, options: with(killedOften, o), node: node}.run(t, workload)
+	r, _ := mistake{name: workload, options: killedOften.With(o), node: node}.run(t, workload)
 	if r.Verdict != checker.Invalid {
 		t.Fatalf("%s is %s: %q", workload, r.Verdict, r.Reasons)
 	}
-	return r.answer().Finding.Advice
+	return r.Answer().Finding.Advice
 }
 
 // asOwnNode makes a test treat its node as maelraft's.
-func asOwnNode() Options {
+func asOwnNode() Flags {
 	self, _ := os.Executable()
-	return Options{Bin: self}
-}
-
-// otherProgram returns the path of an executable that is not the running one.
-func otherProgram(t *testing.T) string {
-	path := filepath.Join(t.TempDir(), "node.exe")
-	if err := os.WriteFile(path, []byte("#!/bin/sh\n"), 0o755); err != nil {
-		t.Fatal(err)
-	}
-	return path
+	return Flags{Bin: self}
 }
 
 func TestRestartWithoutDirectoryNamesTheFlag(t *testing.T) {
 	t.Parallel()
 	for workload, node := range forgetful {
-		for want, o := range map[string]Options{
+		for want, o := range map[string]Flags{
 			"had no data directory": asOwnNode(),
 			"cannot tell":           {NodeArgs: []string{"--state", "/data"}},
 		} {
@@ -82,7 +72,7 @@ func TestRestartWithoutDirectoryNamesTheFlag(t *testing.T) {
 
 func TestRestartWithDirectoryNamesNoFlag(t *testing.T) {
 	t.Parallel()
-	for _, o := range []Options{
+	for _, o := range []Flags{
 		{DataFlag: "--state"},
 		{NodeArgs: []string{"--state", "/data/{node}"}},
 		{NodeArgs: []string{"--data-dir=/data"}},
@@ -118,7 +108,7 @@ func TestRestartIsNotBlamedForOtherMistakes(t *testing.T) {
 			})
 		},
 	} {
-		got := adviceAfterKills(t, workload, node, Options{Seed: 2})
+		got := adviceAfterKills(t, workload, node, Flags{Seed: 2})
 		if strings.Contains(got, "restart") {
 			t.Errorf("%s: %q", workload, got)
 		}
@@ -126,7 +116,7 @@ func TestRestartIsNotBlamedForOtherMistakes(t *testing.T) {
 }
 
 func TestIgnoredDirectoryStillNamesTheKill(t *testing.T) {
-	o := with(killedOften, Options{NodeCount: 1, Rate: 20, DataFlag: "--state"})
+	o := killedOften.With(Flags{NodeCount: 1, Rate: 20, DataFlag: "--state"})
 	testAdvice(t, "pn-counter", []mistake{
 		{
 			name: "in memory", options: o,
@@ -137,7 +127,7 @@ func TestIgnoredDirectoryStillNamesTheKill(t *testing.T) {
 }
 
 func TestRestartOfAReceiverNamesTheKillAndTheFlag(t *testing.T) {
-	o := with(killedOften, Options{NodeCount: 3, TimeLimit: 8, Rate: 20, Seed: 1})
+	o := killedOften.With(Flags{NodeCount: 3, TimeLimit: 8, Rate: 20, Seed: 1})
 	testAdvice(t, "broadcast", []mistake{
 		{
 			name: "receiver in memory", options: o,
@@ -182,30 +172,30 @@ func storingCopies(copiesToo bool) func(*sketch) {
 
 func TestAdviceOnRestarts(t *testing.T) {
 	const storeIt = `[Ss]tore it before you acknowledge it, and load it at the start`
-	alone := Options{
+	alone := Flags{
 		NodeCount: 1, Concurrency: "30", Nemesis: "kill", NemesisInterval: 2, TimeLimit: 3, Seed: 1,
 	}
-	stored := with(alone, withDirectory)
+	stored := alone.With(withDirectory)
 	// If no key is written twice, the node cannot contradict itself.
-	writtenOnce := with(alone, Options{MaxWritesPerKey: 1, ConsistencyModels: "read-committed"})
+	writtenOnce := alone.With(Flags{MaxWritesPerKey: 1, ConsistencyModels: "read-committed"})
 	testAdvice(t, "lin-kv", slices.Concat(
 		[]mistake{
 			{
-				name: "ignores its directory", options: with(stored, Options{FinalReads: true}),
+				name: "ignores its directory", options: stored.With(Flags{FinalReads: true}),
 				node: forgetful["lin-kv"],
 				rule: "forgottenInRestart", advice: storeIt, evidence: `killed`,
 				check: lacks(`no data directory`),
 			},
 			{
 				name:    "set ignores its directory",
-				options: with(stored, Options{Workload: "g-set"}),
+				options: stored.With(Flags{Workload: "g-set"}),
 				node:    inOwnMemory,
 				rule:    "elementNotSpread", advice: `on disk before you acknowledge it`,
 				evidence: `killed`,
 			},
 			{
 				name:    "copies in memory",
-				options: with(stored, Options{Workload: "broadcast", NodeCount: 2}),
+				options: stored.With(Flags{Workload: "broadcast", NodeCount: 2}),
 				node:    storingCopies(false), mendedNode: storingCopies(true),
 				rule: "elementNotSpread", advice: `[Ll]oad the data from disk`,
 				evidence: `was killed`,
@@ -277,9 +267,9 @@ var cappedLogs = logging(func(l *logNode) {
 })
 
 func TestRestartIsNotBlamedIfTheDataSurvives(t *testing.T) {
-	o := with(killedOften, Options{NodeCount: 1, Rate: 20})
+	o := killedOften.With(Flags{NodeCount: 1, Rate: 20})
 	testAdvice(t, "lin-kv", []mistake{
 		{name: "loads late", options: o, node: loadingLate},
-		{name: "capped logs", options: with(o, Options{Workload: "kafka"}), node: cappedLogs},
+		{name: "capped logs", options: o.With(Flags{Workload: "kafka"}), node: cappedLogs},
 	})
 }

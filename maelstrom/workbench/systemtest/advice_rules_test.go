@@ -1,4 +1,4 @@
-package workbench
+package systemtest
 
 import (
 	"go/ast"
@@ -16,7 +16,7 @@ var evidenceRules = []string{"duringFlood", "lastGossip"}
 
 // workloadRules returns the names of the functions in that list of internal/diagnosis.
 func workloadRules(t *testing.T) (names []string) {
-	path := filepath.Join("internal", "diagnosis", "rules.go")
+	path := filepath.Join("..", "internal", "diagnosis", "rules.go")
 	file, err := parser.ParseFile(token.NewFileSet(), path, nil, parser.SkipObjectResolution)
 	if err != nil {
 		t.Fatal(err)

@@ -1,4 +1,4 @@
-package workbench
+package systemtest
 
 import (
 	"flag"
@@ -14,6 +14,8 @@ import (
 	"maelraft/internal/testterminal"
 	"maelraft/maelstrom/internal/base/printable"
 	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/internal/options"
+	bench "maelraft/maelstrom/workbench/internal/run"
 )
 
 var update = flag.Bool("update", false, "rewrite testdata/screens with the current output")
@@ -89,20 +91,19 @@ func (m mistake) checkScreen(t *testing.T, workload, golden string) Result {
 func (m mistake) runOnScreen(t *testing.T, workload string) (Result, string) {
 	t.Chdir(t.TempDir())
 	o := m.testOptions(t, workload)
-	o.Store = DefaultOptions().Store
+	o.Store = options.Default().Store
 	out := &struct {
 		strings.Builder
 		printable.Screen
 	}{Screen: printable.Screen{Columns: testterminal.Columns, Rows: testterminal.Rows}}
 	var r Result
 	synctest.Test(t, func(t *testing.T) {
-		b, err := newBench(o, out)
-		if err != nil {
+		if err := o.Validate(); err != nil {
 			t.Fatal(err)
 		}
-		b.useFunctions(m.launcher())
-		b.opts.Bin = "/home/me/node"
-		r, _ = b.run(t.Context()) // r and the screen describe any error
+		o.Bin = "/home/me/node"
+		ctx := onMachine(t.Context(), m.launcher())
+		r, _ = bench.Test(ctx, o.Preview(), out) // r and the screen describe any error
 	})
 	return r, out.String()
 }
@@ -118,7 +119,7 @@ func emulate(t *testing.T, output string) *testterminal.Terminal {
 func TestScreensOfValidRuns(t *testing.T) {
 	short.Skip(t, "a screen needs the process's working directory")
 	all := []mistake{
-		{name: "counter", options: Options{Workload: "g-counter"}, node: counterInSeqKV},
+		{name: "counter", options: Flags{Workload: "g-counter"}, node: counterInSeqKV},
 		{name: "partitions", options: cutOften, node: floodingUntilAcknowledged},
 	}
 	checkScreenFiles(t, all)

@@ -1,4 +1,4 @@
-package workbench
+package systemtest
 
 import (
 	"reflect"
@@ -174,7 +174,7 @@ func inWorkloads(m mistake, workloads ...string) (all []mistake) {
 
 // racing makes the reads and writes of different requests overlap in a service. Each node has one
 // client, because the bench withholds advice if it cannot tell whose call it has seen.
-var racing = Options{NodeCount: 2, Concurrency: "2", Latency: 20}
+var racing = Flags{NodeCount: 2, Concurrency: "2", Latency: 20}
 
 const (
 	writeWithCas = `Write with cas from the value that was read, and retry`
@@ -211,7 +211,7 @@ func TestAdviceOnOverwrites(t *testing.T) {
 			check: lacks(`create_if_not_exists lets`),
 		}, "unique-ids"),
 		inWorkloads(mistake{
-			name: "created by a write", options: Options{NodeCount: 2, Latency: 100, Seed: 1},
+			name: "created by a write", options: Flags{NodeCount: 2, Latency: 100, Seed: 1},
 			node: inKey("lin-kv", func(c change) {
 				if len(c.from) == 0 {
 					storeWithWrite(c)
@@ -302,7 +302,7 @@ func TestAdviceOnStaleServices(t *testing.T) {
 	crowded.options.NodeCount = 9 // with so many nodes, one of the final reads is stale
 	commits := stale
 	commits.name = "commits on seq-kv"
-	commits.options = Options{NodeCount: 9, KeyCount: 1, MaxWritesPerKey: 1000, Seed: 1}
+	commits.options = Flags{NodeCount: 9, KeyCount: 1, MaxWritesPerKey: 1000, Seed: 1}
 	commits.node, commits.mendedNode = committingIn("seq-kv"), committingIn("lin-kv")
 	testAdvice(t, "", slices.Concat(
 		inWorkloads(stale, "txn-list-append", "txn-rw-register"),

@@ -1,4 +1,4 @@
-package workbench
+package systemtest
 
 import (
 	"fmt"
@@ -81,13 +81,13 @@ func TestEvidenceIsAboutOneElement(t *testing.T) {
 
 var (
 	localSet = mistake{
-		name: "local", options: Options{Workload: "broadcast"},
+		name: "local", options: Flags{Workload: "broadcast"},
 		node: func(n *sketch) { newSetNode(n) }, mendedNode: floodingOnce,
 		rule: "keptLocally", advice: `keeps only its own.*must reach the other nodes`,
 		evidence: `sent no message`,
 	}
 	oneHop = mistake{
-		name: "one hop", options: Options{Topology: "line"},
+		name: "one hop", options: Flags{Topology: "line"},
 		node: flooding(func(s *setNode) {
 			s.on["gossip"] = func(m letter) { s.has = append(s.has, m.int("message")) }
 		}),
@@ -99,7 +99,7 @@ var (
 )
 
 func TestAdviceOnSets(t *testing.T) {
-	line := Options{Topology: "line"}
+	line := Flags{Topology: "line"}
 	testAdvice(t, "broadcast", []mistake{
 		localSet,
 		oneHop,
@@ -126,7 +126,7 @@ func TestAdviceOnSets(t *testing.T) {
 		},
 		{
 			name: "unlimited backoff",
-			options: Options{
+			options: Flags{
 				Topology: "line", Nemesis: "partition", NemesisInterval: 20, TimeLimit: 40, Rate: 1,
 			},
 			node: flooding(func(s *setNode) {
@@ -140,7 +140,7 @@ func TestAdviceOnSets(t *testing.T) {
 			rule:       "elementNotSpread", advice: `limit the delay`, evidence: `all were dropped`,
 		},
 		{
-			name: "skips a node", options: Options{NodeCount: 4, Topology: "line"},
+			name: "skips a node", options: Flags{NodeCount: 4, Topology: "line"},
 			node: flooding(func(s *setNode) {
 				s.spread = func(message int, _ string) {
 					s.gossip(
@@ -156,13 +156,13 @@ func TestAdviceOnSets(t *testing.T) {
 			evidence: `to n3`,
 		},
 		{
-			name: "no retry", options: with(line, cutOften),
+			name: "no retry", options: line.With(cutOften),
 			source: "https://sladynnunes.substack.com/p/multi-node-broadcast-challenge-brute",
 			node:   floodingOnce, mendedNode: floodingUntilAcknowledged,
 			rule: "elementNotSpread", advice: `Resend each update`, evidence: `\(dropped\)`,
 		},
 		{
-			name: "few retries", options: with(line, cutOften),
+			name: "few retries", options: line.With(cutOften),
 			node: flooding(func(s *setNode) {
 				s.spread = func(message int, _ string) {
 					for try := range time.Duration(3) {
@@ -175,7 +175,7 @@ func TestAdviceOnSets(t *testing.T) {
 			evidence: `3 times, and all were dropped`,
 		},
 		{
-			name: "gossip ignored", options: Options{Topology: "total"},
+			name: "gossip ignored", options: Flags{Topology: "total"},
 			node: flooding(func(s *setNode) { delete(s.on, "gossip") }), mendedNode: floodingOnce,
 			evidence: `gossip: message`,
 		},
@@ -192,7 +192,7 @@ func TestAdviceOnSets(t *testing.T) {
 			rule: "rejectedByPeers", advice: `Add a handler for gossip`, evidence: `code 10`,
 		},
 		{
-			name: "unreadable format", options: with(line, cutOften),
+			name: "unreadable format", options: line.With(cutOften),
 			node: flooding(func(s *setNode) {
 				s.on["gossip"] = func(m letter) { s.add(len(m.body.Get("unary").Str), m.src) }
 				s.spread = func(message int, _ string) {
@@ -205,7 +205,7 @@ func TestAdviceOnSets(t *testing.T) {
 			evidence:   `did not have it`,
 		},
 		{
-			name: "forwards what it has seen", options: Options{Rate: 10, TimeLimit: 1},
+			name: "forwards what it has seen", options: Flags{Rate: 10, TimeLimit: 1},
 			node: ring(true),
 			mendedNode: flooding(func(s *setNode) {
 				s.spread = func(message int, _ string) { s.gossip(message, s.successor()) }
@@ -213,7 +213,7 @@ func TestAdviceOnSets(t *testing.T) {
 			rule: "forwardingLoop", advice: `already seen`, evidence: `and received it \d+ times`,
 		},
 		{
-			name: "floods, and loses some", options: Options{Rate: 10, TimeLimit: 1},
+			name: "floods, and loses some", options: Flags{Rate: 10, TimeLimit: 1},
 			node: func(n *sketch) {
 				ring(true)(n)
 				n.on["read"] = func(m letter) { n.ok(m, fields{"messages": []int{}}) }
@@ -222,7 +222,7 @@ func TestAdviceOnSets(t *testing.T) {
 			evidence:   `also flood(?s:.*)and received it \d+ times`,
 		},
 		{
-			name: "answers replies", options: Options{Rate: 10, TimeLimit: 1},
+			name: "answers replies", options: Flags{Rate: 10, TimeLimit: 1},
 			node: flooding(func(s *setNode) {
 				store := s.on["gossip"]
 				s.on["gossip"] = func(m letter) { store(m); s.ok(m, nil) }
@@ -268,7 +268,7 @@ func TestAdviceOnSets(t *testing.T) {
 			rule: "setReplaced", advice: `take their union`, evidence: `state: all`,
 		},
 		{
-			name: "read empties the set", options: Options{Topology: "total"},
+			name: "read empties the set", options: Flags{Topology: "total"},
 			node: flooding(func(s *setNode) {
 				s.on["gossip"] = func(m letter) { s.has = append(s.has, m.int("message")) }
 				read := s.on["read"]
@@ -278,7 +278,7 @@ func TestAdviceOnSets(t *testing.T) {
 			evidence:   `had it earlier(?s:.*)read_ok: messages`,
 		},
 		{
-			name: "strings", options: Options{NodeCount: 1},
+			name: "strings", options: Flags{NodeCount: 1},
 			node: flooding(func(s *setNode) {
 				s.on["read"] = func(m letter) {
 					texts := []string{}
@@ -292,7 +292,7 @@ func TestAdviceOnSets(t *testing.T) {
 			evidence:   `read_ok: messages \["0"`,
 		},
 		{
-			name: "no disk", options: with(killedOften, Options{NodeCount: 1}),
+			name: "no disk", options: killedOften.With(Flags{NodeCount: 1}),
 			node: floodingOnce, mendedOptions: withDirectory,
 			rule: "elementNotSpread", advice: `when it was killed`, evidence: `was killed at`,
 		},
@@ -304,7 +304,7 @@ func TestAdviceOnSets(t *testing.T) {
 			evidence: `n\d -> n\d  gossip: message \d`,
 		},
 		{
-			name: "peers copied before init", options: Options{Workload: "g-set"},
+			name: "peers copied before init", options: Flags{Workload: "g-set"},
 			node: func(n *sketch) {
 				elements, peers := []int{}, ifMended(n, n.peers, nil)
 				n.on["add"] = func(m letter) {

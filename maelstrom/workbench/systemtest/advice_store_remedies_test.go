@@ -1,4 +1,4 @@
-package workbench
+package systemtest
 
 import (
 	"cmp"
@@ -33,7 +33,7 @@ func TestSwappedPairsAreNamedUnderBothRules(t *testing.T) {
 	t.Parallel()
 	for _, first := range []int{0, 2, 1000} {
 		for _, quirks := range []bool{false, true} {
-			o := Options{NodeCount: 1, KeyCount: 2, MaelstromQuirks: quirks}
+			o := Flags{NodeCount: 1, KeyCount: 2, MaelstromQuirks: quirks}
 			r, _ := mistake{options: o, node: swapPairs(first)}.run(t, "kafka")
 			if f := r.FirstFinding(); !strings.Contains(f.Advice, "[offset, message]") {
 				t.Errorf("offsets from %d, quirks %t: %+v", first, quirks, f)
@@ -63,8 +63,8 @@ func (n *sketch) rewriting(service string, key any, change func(old letter) any,
 }
 
 func TestNoUselessAdviceOnLogs(t *testing.T) {
-	one := Options{NodeCount: 1, KeyCount: 2, Rate: 200}
-	sparse := Options{NodeCount: 1, KeyCount: 40}
+	one := Flags{NodeCount: 1, KeyCount: 2, Rate: 200}
+	sparse := Flags{NodeCount: 1, KeyCount: 40}
 	testAdvice(t, "kafka", []mistake{
 		{
 			name: "offsets equal messages, and one is lost", options: one,
@@ -110,7 +110,7 @@ func TestNoUselessAdviceOnLogs(t *testing.T) {
 			evidence:   `no client committed`,
 		},
 		{
-			name: "gossip is ignored", options: with(one, Options{NodeCount: 2}),
+			name: "gossip is ignored", options: one.With(Flags{NodeCount: 2}),
 			node: logging(func(l *logNode) {
 				l.atLeader("send", "poll")
 				l.every(time.Second, func() { l.tellPeers("gossip", fields{"seen": l.committed}) })
@@ -123,7 +123,7 @@ func TestNoUselessAdviceOnLogs(t *testing.T) {
 
 // The node drops a message, while its commits overwrite each other.
 func TestOverwrittenCommitDoesNotExplainASend(t *testing.T) {
-	o := Options{
+	o := Flags{
 		NodeCount: 1, KeyCount: 1, MaxWritesPerKey: 1000, Rate: 200, Concurrency: "20",
 		Latency: 50, TimeLimit: 4,
 	}
@@ -182,8 +182,8 @@ func stepwise(service string, place func(register int) string) func(*sketch) {
 }
 
 func TestNoUselessAdviceOnTransactions(t *testing.T) {
-	o := Options{NodeCount: 2, KeyCount: 2, Rate: 200, Concurrency: "4n"}
-	weak := with(o, Options{ConsistencyModels: "read-committed"})
+	o := Flags{NodeCount: 2, KeyCount: 2, Rate: 200, Concurrency: "4n"}
+	weak := o.With(Flags{ConsistencyModels: "read-committed"})
 	ownKey := func(register int) string { return fmt.Sprint(register) }
 	root := func(int) string { return "root" }
 	testAdvice(t, "txn-rw-register", []mistake{
@@ -242,7 +242,7 @@ func resending(orders bool) func(*sketch) {
 // This is why the advice to resend a write also asks for an order.
 func TestResentWritesNeedAnOrder(t *testing.T) {
 	t.Parallel()
-	o := with(cutOften, Options{
+	o := cutOften.With(Flags{
 		NodeCount: 2, KeyCount: 2, Rate: 20, MaxTxnLength: 1, MaxWritesPerKey: 4,
 		ConsistencyModels: "read-uncommitted", Seed: 1,
 	})
@@ -259,7 +259,7 @@ func TestResentWritesNeedAnOrder(t *testing.T) {
 }
 
 func TestNoUselessAdviceOnRegisters(t *testing.T) {
-	o := Options{NodeCount: 1, Rate: 200, MaelstromQuirks: true}
+	o := Flags{NodeCount: 1, Rate: 200, MaelstromQuirks: true}
 	testAdvice(t, "lin-kv", []mistake{
 		{
 			name: "compares, with another error", options: o,
@@ -285,7 +285,7 @@ func TestNoUselessAdviceOnRegisters(t *testing.T) {
 }
 
 func TestStaleReadAndPlainWriteGetBothRemedies(t *testing.T) {
-	o := Options{NodeCount: 3, Rate: 200, Concurrency: "4n", Seed: 1}
+	o := Flags{NodeCount: 3, Rate: 200, Concurrency: "4n", Seed: 1}
 	testAdvice(t, "lin-kv", []mistake{
 		{
 			name: "cas in two steps", options: o,

@@ -1,4 +1,4 @@
-package workbench
+package systemtest
 
 import (
 	"maps"
@@ -67,8 +67,8 @@ func casInTwoSteps(service string) func(*sketch) {
 }
 
 func TestAdviceOnRegisters(t *testing.T) {
-	busy := Options{Rate: 200, Concurrency: "2n"}
-	overlapping := Options{Rate: 100, Concurrency: "10n", Latency: 30}
+	busy := Flags{Rate: 200, Concurrency: "2n"}
+	overlapping := Flags{Rate: 100, Concurrency: "10n", Latency: 30}
 	testAdvice(t, "lin-kv", []mistake{
 		{
 			name: "seq-kv", options: busy,
@@ -142,7 +142,7 @@ func TestAdviceOnRegisters(t *testing.T) {
 			evidence:   `=> write_ok(?s:.*)code 11`,
 		},
 		{
-			name: "no disk", options: with(killedOften, Options{NodeCount: 1}),
+			name: "no disk", options: killedOften.With(Flags{NodeCount: 1}),
 			node: func(n *sketch) {
 				ownRegisters(n, func(fields) {})
 			},
@@ -156,7 +156,7 @@ func TestAdviceOnRegisters(t *testing.T) {
 			rule: "keptLocally", advice: reachOthers, evidence: `sent no message`,
 		},
 		{
-			name: "cas in memory without comparison", options: Options{NodeCount: 1},
+			name: "cas in memory without comparison", options: Flags{NodeCount: 1},
 			node: func(n *sketch) {
 				ownRegisters(n, func(fields) {})
 				write := n.on["write"]
@@ -252,7 +252,7 @@ func keyByKey(n *sketch) {
 // Maelstrom's client accepts a reply that answers a read as an append, and Elle then gives up.
 func TestWrongReplyIsNamedWithQuirks(t *testing.T) {
 	t.Parallel()
-	m := mistake{options: Options{MaelstromQuirks: true, NodeCount: 1}, node: func(n *sketch) {
+	m := mistake{options: Flags{MaelstromQuirks: true, NodeCount: 1}, node: func(n *sketch) {
 		n.on["txn"] = func(m letter) {
 			done := lists{}.execute(m.body.Get("txn").Array(), nil, false)
 			for _, op := range done {
@@ -314,14 +314,14 @@ func copyingAppends(n *sketch) {
 
 // weakAndCut retires keys during a partition. A copy has only one write, so that the bench takes no
 // other numbers for it.
-var weakAndCut = with(cutOften, Options{
+var weakAndCut = cutOften.With(Flags{
 	NodeCount: 2, ConsistencyModels: "read-committed", MaxTxnLength: 1, KeyCount: 2,
 	MaxWritesPerKey: 4, Seed: 1,
 })
 
 func TestAdviceOnTransactions(t *testing.T) {
-	one := Options{NodeCount: 1, KeyCount: 3}
-	weak := Options{
+	one := Flags{NodeCount: 1, KeyCount: 3}
+	weak := Flags{
 		Workload: "txn-rw-register", NodeCount: 2, KeyCount: 3, Rate: 200,
 		ConsistencyModels: "read-committed",
 	}
@@ -368,7 +368,7 @@ func TestAdviceOnTransactions(t *testing.T) {
 			evidence:   `code 30`,
 		},
 		{
-			name: "key by key", options: Options{KeyCount: 3},
+			name: "key by key", options: Flags{KeyCount: 3},
 			node: keyByKey, mendedNode: keptInLinKV,
 			evidence: `lin-kv  \w+: .*key \d(?s:.*)txn_ok`,
 		},
@@ -379,20 +379,20 @@ func TestAdviceOnTransactions(t *testing.T) {
 		},
 		{
 			name:    "copies sent once",
-			options: with(weak, Options{Nemesis: "partition", NemesisInterval: 0.5, Rate: 10}),
+			options: weak.With(Flags{Nemesis: "partition", NemesisInterval: 0.5, Rate: 10}),
 			node:    replicated(true, shareWhole), mendedNode: stampedWrites,
 			rule: "writeNotSpread", advice: `Resend each update.*by timestamp`,
 			evidence: `\(dropped\)`,
 		},
 		{
 			name:    "order of arrival",
-			options: with(weak, Options{Latency: 100, ConsistencyModels: "read-uncommitted"}),
+			options: weak.With(Flags{Latency: 100, ConsistencyModels: "read-uncommitted"}),
 			node:    replicated(true, shareWhole), mendedNode: keptInLinKV,
 			evidence: `copy: txn`,
 		},
 		{
 			name:    "writes sent one by one",
-			options: with(weak, Options{LatencyDist: "exponential", MaxWritesPerKey: 1000}),
+			options: weak.With(Flags{LatencyDist: "exponential", MaxWritesPerKey: 1000}),
 			node: replicated(true, func(n *sketch, txn []gjson.Result) {
 				for i := range txn {
 					shareWhole(n, txn[i:i+1])
@@ -403,7 +403,7 @@ func TestAdviceOnTransactions(t *testing.T) {
 		},
 		{
 			name:    "ignores its own writes",
-			options: with(one, Options{Workload: "txn-rw-register"}),
+			options: one.With(Flags{Workload: "txn-rw-register"}),
 			node: func(n *sketch) {
 				l := lists{}
 				n.on["txn"] = func(m letter) {
@@ -421,7 +421,7 @@ func TestAdviceOnTransactions(t *testing.T) {
 		},
 		{
 			name:    "stamped writes sent once",
-			options: with(weakAndCut, Options{Workload: "txn-rw-register"}),
+			options: weakAndCut.With(Flags{Workload: "txn-rw-register"}),
 			node:    stampedWrites,
 			rule:    "writeNotSpread", advice: `Resend each update.* by timestamp`,
 		},
@@ -433,7 +433,7 @@ func TestAdviceOnTransactions(t *testing.T) {
 		{
 			// A cas for each key isolates transactions only if they have a single step.
 			name: "key by key without cas",
-			options: with(racing, Options{
+			options: racing.With(Flags{
 				KeyCount: 2, MaxTxnLength: 1, ConsistencyModels: "read-committed",
 			}),
 			node: func(n *sketch) {

@@ -1,4 +1,4 @@
-package workbench
+package systemtest
 
 import (
 	"cmp"
@@ -118,9 +118,20 @@ func atPrimary(node func(*sketch)) func(*sketch) {
 	}
 }
 
+// dirtyWritesTest returns the flags that challenge 6b sets for its last test.
+func dirtyWritesTest(t *testing.T) Flags {
+	all := testsOf(t, "6b", toyOptions(t, 1))
+	o := all[len(all)-1]
+	return Flags{
+		Workload: o.Workload, ConsistencyModels: o.ConsistencyModels, NodeCount: o.NodeCount,
+		MaxTxnLength: o.MaxTxnLength, MaxWritesPerKey: o.MaxWritesPerKey,
+		Latency: o.Latency, Rate: o.Rate,
+	}
+}
+
 func TestAdviceOnTimestamps(t *testing.T) {
-	o := with(*overlapping("read-uncommitted"), Options{TimeLimit: 1, Seed: 1})
-	blind := Options{MaxWritesPerKey: 2, KeyCount: 4}
+	o := dirtyWritesTest(t).With(Flags{TimeLimit: 1, Seed: 1})
+	blind := Flags{MaxWritesPerKey: 2, KeyCount: 4}
 	const remedy = `all writes of a transaction one timestamp.*Lamport`
 	testAdvice(t, "txn-rw-register", []mistake{
 		{
@@ -129,7 +140,7 @@ func TestAdviceOnTimestamps(t *testing.T) {
 			rule: "writesUnordered", advice: `^n\d overwrote a value that it had read.*` + remedy,
 		},
 		{
-			name: "a time for each write", options: with(o, blind),
+			name: "a time for each write", options: o.With(blind),
 			node: dirtyWrites(promptly), mendedNode: orderedRegisters,
 			rule: "writesUnordered", advice: `^No order of whole transactions.*` + remedy,
 		},
@@ -138,19 +149,19 @@ func TestAdviceOnTimestamps(t *testing.T) {
 
 // Each node has G0 or cyclic-versions, but timestamps are not what it lacks.
 func TestNoAdviceOnTimestamps(t *testing.T) {
-	o := with(*overlapping("read-uncommitted"), Options{TimeLimit: 1, Seed: 1})
-	alone := with(o, Options{NodeCount: 1})
+	o := dirtyWritesTest(t).With(Flags{TimeLimit: 1, Seed: 1})
+	alone := o.With(Flags{NodeCount: 1})
 	all := []mistake{
 		{name: "one node", options: alone, node: interleaving(slowMemory)},
 		{name: "forwards to a primary", options: o, node: atPrimary(interleaving(slowMemory))},
 		{name: "in a service", options: o, node: interleaving(keysOfLinKV)},
 		{
 			name: "real time", node: orderedRegisters,
-			options: with(o, Options{ConsistencyModels: "strong-read-uncommitted"}),
+			options: o.With(Flags{ConsistencyModels: "strong-read-uncommitted"}),
 		},
 		{
 			name: "forgets in a restart", node: sharedState,
-			options: with(o, Options{
+			options: o.With(Flags{
 				NemesisPlan: writeTemp(t, "plan.txt", "3.9s 4s kill n1\n"), TimeLimit: 4,
 				Rate: 20, KeyCount: 3, MaxWritesPerKey: 16,
 			}),

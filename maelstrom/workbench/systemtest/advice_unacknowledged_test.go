@@ -1,4 +1,4 @@
-package workbench
+package systemtest
 
 import (
 	"testing"
@@ -79,7 +79,7 @@ func forgetsPending(n *sketch) {
 }
 
 func TestAdviceOnUnacknowledgedUpdates(t *testing.T) {
-	many := Options{NodeCount: 1, Concurrency: "20"}
+	many := Flags{NodeCount: 1, Concurrency: "20"}
 	testAdvice(t, "broadcast", []mistake{
 		{
 			name: "confirmed by all, but sent once", options: cutOften, node: confirmedByAll,
@@ -87,17 +87,17 @@ func TestAdviceOnUnacknowledgedUpdates(t *testing.T) {
 			evidence: `did not acknowledge it, but n\d returned it`,
 		},
 		{
-			name: "forgotten in a kill", options: with(killedOften, many), node: forgetsPending,
+			name: "forgotten in a kill", options: killedOften.With(many), node: forgetsPending,
 			advice:   `^n0 did not get message \d+ back after a restart`,
 			evidence: `did not acknowledge it(?s:.*)was killed`,
 		},
 		{
-			name: "add taken back", options: with(many, Options{Workload: "pn-counter", Seed: 3}),
+			name: "add taken back", options: many.With(Flags{Workload: "pn-counter", Seed: 3}),
 			node:     undoesAnAdd,
 			evidence: `from unacknowledged adds(?s:.*)read_ok: value(?s:.*)read_ok: value`,
 		},
 		{
-			name: "send taken back", options: Options{Workload: "kafka", NodeCount: 1, Rate: 200},
+			name: "send taken back", options: Flags{Workload: "kafka", NodeCount: 1, Rate: 200},
 			node:     logging(undoesLateSends),
 			evidence: `final polls of n0 lack it(?s:.*)send: key`,
 		},

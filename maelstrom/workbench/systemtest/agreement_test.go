@@ -1,4 +1,4 @@
-package workbench
+package systemtest
 
 import (
 	"compress/gzip"
@@ -15,10 +15,11 @@ import (
 	"testing"
 
 	"maelraft/internal/short"
+	"maelraft/maelstrom/workbench"
 	"maelraft/maelstrom/workbench/checker"
-	"maelraft/maelstrom/workbench/history"
-	"maelraft/maelstrom/workbench/internal/subject"
-	"maelraft/maelstrom/workbench/protocol"
+	"maelraft/maelstrom/workbench/internal/judge"
+	"maelraft/maelstrom/workbench/internal/options"
+	"maelraft/maelstrom/workbench/internal/resultfile"
 	"maelraft/maelstrom/workbench/report"
 )
 
@@ -58,10 +59,10 @@ func checkTextAgrees(t *testing.T, verdict checker.Verdict, text string) {
 // the same reason. run applies it to each toy run.
 func checkRunAgrees(t *testing.T, r Result, text string) {
 	t.Helper()
-	if !r.Options.Quiet && !r.Options.caller.answers {
+	if !r.Test.Output.Quiet && !r.Test.Caller.Answers {
 		checkTextAgrees(t, r.Verdict, text)
 	}
-	results, err := os.ReadFile(filepath.Join(r.Store, resultsFile))
+	results, err := os.ReadFile(filepath.Join(r.Store, resultfile.Name))
 	page, pageErr := os.ReadFile(filepath.Join(r.Store, report.PageFile))
 	if err = errors.Join(err, pageErr); err != nil {
 		if len(r.StoreErrors) == 0 { // some tests make the store unwritable
@@ -77,12 +78,13 @@ func checkRunAgrees(t *testing.T, r Result, text string) {
 	decode(t, string(results), &stored)
 	if stored.Verdict != r.Verdict || stored.Causes.Verdict(r.Quirks) != r.Verdict ||
 		!slices.Equal(stored.Reasons, stored.Causes.Reasons(r.Quirks)) {
-		t.Errorf("the verdict is %s, but %s has %+v", r.Verdict, resultsFile, stored)
+		t.Errorf("the verdict is %s, but %s has %+v", r.Verdict, resultfile.Name, stored)
 	}
 	_, header, _ := strings.Cut(string(page), `<header class="verdict `)
 	header, _, _ = strings.Cut(header, "</header>")
 	header = html.UnescapeString(header)
-	passedByOne := r.Verdict == checker.Valid && r.gradedVerdict() != r.Strict
+	passedByOne := r.Verdict == checker.Valid &&
+		judge.GradedVerdict(r.Official, r.Causes) != r.Strict
 	if !strings.HasPrefix(header, string(r.Verdict)+`"`) ||
 		strings.Contains(header, `class="first"`) == (r.Verdict == checker.Valid) ||
 		strings.Contains(header, "Passed by") != passedByOne {
@@ -94,7 +96,7 @@ func checkRunAgrees(t *testing.T, r Result, text string) {
 func historyFixtures(t *testing.T) (paths []string) {
 	t.Helper()
 	isHistory := regexp.MustCompile(`testdata/.*(\.edn\.gz|/history\.(jsonl|edn))$`)
-	err := filepath.WalkDir(".", func(path string, _ fs.DirEntry, err error) error {
+	err := filepath.WalkDir("..", func(path string, _ fs.DirEntry, err error) error {
 		if isHistory.MatchString(filepath.ToSlash(path)) {
 			paths = append(paths, path)
 		}
@@ -134,7 +136,7 @@ func prefixes(t *testing.T, path string) (files []string) {
 func TestCheckAgreesWithItself(t *testing.T) {
 	t.Parallel()
 	for _, path := range historyFixtures(t) {
-		t.Run(path, func(t *testing.T) {
+		t.Run(strings.TrimPrefix(path, "../"), func(t *testing.T) {
 			if strings.HasSuffix(path, ".gz") {
 				short.Skip(t, "a gzipped history is long, and is checked ten times")
 			}
@@ -142,7 +144,7 @@ func TestCheckAgreesWithItself(t *testing.T) {
 			files, name := []string{path, filepath.Dir(path)}, ""
 			if strings.HasSuffix(path, ".gz") {
 				files = append(prefixes(t, path), path)
-				for _, w := range workloadNames {
+				for _, w := range options.Workloads {
 					if strings.HasPrefix(filepath.Base(path), w) {
 						name = w
 					}
@@ -150,7 +152,7 @@ func TestCheckAgreesWithItself(t *testing.T) {
 			}
 			for _, file := range files {
 				for _, quirks := range []bool{false, true} {
-					opts := CheckOptions{Workload: name, MaelstromQuirks: quirks}
+					opts := workbench.CheckOptions{Workload: name, MaelstromQuirks: quirks}
 					r, text := mustCheck(t, opts, file)
 					checkTextAgrees(t, r.Verdict, text)
 				}
@@ -167,41 +169,35 @@ func TestMalformedReplyIsTheFirstReason(t *testing.T) {
 	if err != nil || !strings.Contains(r.Reasons[0], `field "extra"`) {
 		t.Errorf("under the name maelstrom: %q, %v", r.Reasons, err)
 	}
-	j, violation := judgment{}, &protocol.Violation{Node: "n0", Why: "its reply has no value"}
-	j.add(subject.Of(subject.History, "lost"), checker.Invalid, "lost (1)")
-	violated := &report.Result{Violations: []*protocol.Violation{violation}}
-	(&evidence{}).judgeViolations(&j, violated, &history.History{})
-	if reasons := j.causes.Reasons(false); reasons[0] != violation.Error() {
-		t.Errorf("%q", reasons)
-	}
 }
 
-// The part of a check that was not decided is no reason for an invalid verdict.
-func TestUndecidedChecksAreNotAnomalies(t *testing.T) {
-	j := judgment{}
-	j.checked.Official.GiveUp("it is too long")
-	j.checked.Strict.Doubt("undecided", "key 1 is too long")
-	j.checked.Strict.Report("lost", nil, "7 is lost")
-	j.addChecked(&history.History{})
-	b := &strings.Builder{}
-	j.causes.Write(b, false, "Elle")
-	const want = "Not valid: lost (1)\nInconclusive: undecided (1): key 1 is too long.\n" +
-		"Inconclusive as Elle judges: it is too long\n"
-	if b.String() != want {
-		t.Errorf("got\n%swant\n%s", b, want)
-	}
-}
-
-// Maelstrom compares a fraction of single precision with a limit of double precision.
-func TestAvailabilityIsRoundedLikeMaelstroms(t *testing.T) {
-	read := newWorkload(DefaultOptions(), 0).Workload.Empty("read")
-	ops := []*history.Op{{Operation: read, Outcome: history.Fail}}
-	for range 9 {
-		ops = append(ops, &history.Op{Operation: read, Outcome: history.OK})
-	}
-	j := judgment{}
-	j.checkAvailability(ops, 0.9)
-	if j.official() != checker.Invalid || j.strict() != checker.Valid {
-		t.Errorf("%+v", j.causes)
+func TestCheckAgreesWithTest(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		defect, workload, availability string
+		quirks                         bool
+		want                           checker.Verdict
+	}{
+		{defect: "none", workload: options.LinKV, want: checker.Valid},
+		{defect: "none", workload: options.LinKV, availability: "total", want: checker.Invalid},
+		{defect: "mumble", workload: "echo", want: checker.Invalid},
+		{defect: "extra-field", workload: "echo", want: checker.Invalid},
+		{defect: "shy", workload: "echo", want: checker.Valid},
+		{defect: "shy", workload: "echo", quirks: true, want: checker.Invalid},
+		{defect: "exit-0", workload: options.LinKV, want: checker.Unknown},
+	} {
+		o := toyOptions(t, 1)
+		o.Workload, o.MaelstromQuirks = c.workload, c.quirks
+		if c.availability != "" {
+			o.Availability = c.availability
+		}
+		tested, _, _ := run(t, c.defect, o)
+		got := checkPath(t, tested.Store)
+		if tested.Verdict != c.want || got.Verdict != c.want ||
+			got.Official != tested.Official || got.Strict != tested.Strict {
+			t.Errorf("%+v: test says %s (%s, %s), check says %s (%s, %s)", c,
+				tested.Verdict, tested.Official, tested.Strict,
+				got.Verdict, got.Official, got.Strict)
+		}
 	}
 }

@@ -1,4 +1,4 @@
-package workbench
+package systemtest
 
 import (
 	"bufio"
@@ -12,13 +12,10 @@ import (
 	"time"
 
 	"maelraft/maelstrom/workbench/checker"
-	"maelraft/maelstrom/workbench/checker/counters"
-	"maelraft/maelstrom/workbench/checker/sets"
 	"maelraft/maelstrom/workbench/clock"
-	"maelraft/maelstrom/workbench/history"
+	"maelraft/maelstrom/workbench/internal/exit"
 	"maelraft/maelstrom/workbench/process"
 	"maelraft/maelstrom/workbench/protocol"
-	"maelraft/maelstrom/workbench/workload/kafka"
 )
 
 // The phases of a test, as its gauge counts them.
@@ -28,12 +25,11 @@ const (
 	finalPhase
 )
 
-// starveIn makes a test of a campaign measure starvation in the given phases.
-func starveIn(starved ...int) func(*bench) {
-	return func(b *bench) {
-		b.opts.caller.busyAdvice = campaignBusyAdvice(8)
+// starveIn makes a test measure starvation in the given phases.
+func starveIn(starved ...int) func(*machine) {
+	return func(m *machine) {
 		phase := -1
-		b.gauge.measure = func() func() clock.Strain {
+		m.Strain = func() func() clock.Strain {
 			strain := clock.Strain{Elapsed: 10 * time.Second, Saturated: true}
 			if phase++; slices.Contains(starved, phase) {
 				strain.Delayed = 4 * time.Second
@@ -63,18 +59,20 @@ func TestStarvationDowngradesOnlyTiming(t *testing.T) {
 	} {
 		o := toyOptions(t, 1)
 		o.Availability, o.Rate, o.MessagesLimit = c.availability, 100, 0
+		const advice = "lower --parallel, which is 8"
+		o.Added.BusyAdvice = advice
 		r, text, err := run(t, c.defect, o, starveIn(c.phase))
 		if err != nil || r.Verdict != c.want {
 			t.Errorf("%+v: %s, %v", c, r.Verdict, err)
 			continue
 		}
-		const advice = "lower --parallel, which is 8"
 		advises := func(reason string) bool { return strings.Contains(reason, advice) }
 		if c.want != checker.Invalid && !strings.Contains(text, advice) ||
 			slices.ContainsFunc(r.Reasons, advises) != (c.want == checker.Unknown) {
 			t.Errorf("%+v: %q\n%s", c, r.Reasons, text)
 		}
-		if got := failedVerdict([]Result{r}); (got == checker.Invalid) != (c.want == checker.Invalid) {
+		got := take(t, "2", o, replaying(r)).grades.Verdict() // it misses the target
+		if (got == checker.Invalid) != (c.want == checker.Invalid) {
 			t.Errorf("%+v: a challenge with this test is %s", c, got)
 		}
 	}
@@ -103,33 +101,14 @@ func TestStarvedRestartKeepsAnomalies(t *testing.T) {
 	} {
 		o := toyOptions(t, 2)
 		o.Rate, o.MessagesLimit = 100, 0
-		r, _, err := run(t, defect, o, starveIn(loadPhase), func(b *bench) {
-			time.AfterFunc(time.Second, func() { b.fail(context.DeadlineExceeded) })
+		r, _, err := run(t, defect, o, starveIn(loadPhase), func(m *machine) {
+			m.Starting = func(_ string, fail func(error)) {
+				time.AfterFunc(time.Second, func() { fail(context.DeadlineExceeded) })
+			}
 		})
 		if err != nil || r.Verdict != want ||
 			!slices.Contains(r.Reasons, context.DeadlineExceeded.Error()) {
 			t.Errorf("%s: %s, %q, %v", defect, r.Verdict, r.Reasons, err)
-		}
-	}
-}
-
-// The final reads of a starved cluster may come before it has converged.
-func TestStarvationDowngradesLateAnomalies(t *testing.T) {
-	for names, want := range map[string]checker.Verdict{
-		sets.Lost + " " + checker.SilentNode:     checker.Unknown,
-		counters.Lost + " " + counters.Disagree:  checker.Unknown,
-		sets.Lost + " " + sets.Forgotten:         checker.Invalid,
-		counters.Twice + " " + counters.Disagree: checker.Invalid,
-	} {
-		j := judgment{}
-		for _, name := range strings.Fields(names) {
-			j.checked.Strict.Add(checker.Anomaly{Name: name})
-		}
-		j.checked.Official.Verdict = checker.Valid
-		j.addChecked(&history.History{})
-		j.distrustTiming()
-		if j.strict() != want || j.official() != checker.Valid {
-			t.Errorf("%s: %+v", names, j)
 		}
 	}
 }
@@ -143,7 +122,7 @@ func TestCheckKeepsDowngrade(t *testing.T) {
 	if err != nil || r.Verdict != checker.Unknown || r.Checked.Strict.Verdict != checker.Invalid {
 		t.Fatalf("%s, %+v, %v", r.Verdict, r.Checked.Strict, err)
 	}
-	if checked := checkPath(t, r.Store); checked.ExitCode() != ExitUnknown {
+	if checked := checkPath(t, r.Store); checked.ExitCode() != exit.Unknown {
 		t.Errorf("%+v", checked)
 	}
 }
@@ -219,49 +198,18 @@ func TestStarvationDowngradesOnlyLateCounters(t *testing.T) {
 // maelraft check agrees with a challenge that missed a target while one of its tests was starved.
 func TestCheckKeepsDowngradeOfChallenge(t *testing.T) {
 	t.Parallel()
-	chosen, _ := findChallenges("3d")
-	s := score{challenge: chosen[0]}
+	var results []Result
 	for _, starved := range [][]int{nil, {loadPhase}} {
 		r, _ := mustRun(t, "none", toyOptions(t, 0.2), starveIn(starved...))
-		s.results = append(s.results, r)
+		results = append(results, r)
 	}
-	if err := s.storeMissed(); err != nil || s.verdict() != checker.Unknown {
-		t.Fatalf("%s, %v", s.verdict(), err)
+	x := take(t, "3d", toyOptions(t, 1), replaying(results...))
+	if x.err != nil || x.grades.Verdict() != checker.Unknown {
+		t.Fatalf("%s, %v", x.grades.Verdict(), x.err)
 	}
-	for _, r := range s.results {
-		if code := checkPath(t, r.Store).ExitCode(); code != ExitUnknown {
+	for _, r := range results {
+		if code := checkPath(t, r.Store).ExitCode(); code != exit.Unknown {
 			t.Errorf("exit code %d", code)
-		}
-	}
-}
-
-func TestUnknownVerdictHasReason(t *testing.T) {
-	h := &history.History{Ops: []*history.Op{
-		{Outcome: history.OK},
-		{Outcome: history.Info, Code: history.Timeout, Operation: &kafka.Poll{}},
-		{
-			Outcome: history.Info, Code: history.Malformed, Text: "it is odd",
-			Operation: &kafka.Poll{},
-		},
-	}}
-	j := judgment{}
-	j.checked.Official.Verdict, j.checked.Strict.Verdict = checker.Unknown, checker.Unknown
-	j.addChecked(h)
-	j.blameBusy("busy", false)
-	reasons := j.causes.Reasons(false)
-	if len(reasons) != 2 || !strings.Contains(reasons[0], "the 1 of 3 operations") ||
-		!strings.HasSuffix(reasons[0], "it is odd") {
-		t.Errorf("%q", reasons)
-	}
-}
-
-func TestHeavyTrafficBlamesNoOtherProgram(t *testing.T) {
-	for clients, want := range map[int]string{100: "sent 50000 messages", 1000: defaultBusyAdvice} {
-		var e evidence
-		e.gauge.starved[loading] = "it had no idle CPU time"
-		e.allMessages.Servers.Sent, e.allMessages.Clients.Sent = 50_000, clients
-		if got := e.busyReason(); !strings.Contains(got, want) {
-			t.Errorf("%d messages of clients: %s", clients, got)
 		}
 	}
 }

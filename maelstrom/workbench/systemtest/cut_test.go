@@ -1,8 +1,7 @@
-package workbench
+package systemtest
 
 import (
 	"fmt"
-	"io"
 	"slices"
 	"strings"
 	"testing"
@@ -11,16 +10,17 @@ import (
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/faults"
 	"maelraft/maelstrom/workbench/history"
+	"maelraft/maelstrom/workbench/internal/judge"
+	"maelraft/maelstrom/workbench/internal/options"
 	"maelraft/maelstrom/workbench/report"
 )
 
 // cutsOf runs a test of a correct node. It returns the starts and the ends of the partitions, and
 // the time of the first final read.
-func cutsOf(t *testing.T, o Options) (r Result, cuts []string, finalRead time.Duration) {
-	var tested *bench
-	keep := func(b *bench) { tested = b }
-	r, _ = mustRun(t, "gossip", o, using(launchSketch(broadcastReplica(gossiping))), keep)
-	h := tested.load.History()
+func cutsOf(t *testing.T, o Request) (r Result, cuts []string, finalRead time.Duration) {
+	var e *judge.Evidence
+	r, _ = mustRun(t, "gossip", o, using(launchSketch(broadcastReplica(gossiping))), keeping(&e))
+	h := e.History
 	for _, n := range h.Notes {
 		if strings.HasSuffix(n.F, "-"+faults.Partition) {
 			cuts = append(cuts, fmt.Sprint(n.Time.Round(time.Second), " ", n.F))
@@ -42,7 +42,7 @@ func TestChallengeEndsWithACut(t *testing.T) {
 		t.Errorf("%s, with final reads at %v", r.Verdict, finalRead)
 	}
 
-	o.caller = caller{}
+	o.Added = options.Additions{}
 	r, plain, finalRead := cutsOf(t, o)
 	if finalRead != 20*time.Second+settle || r.LastCut != nil {
 		t.Errorf("without a challenge, the final reads are at %v, after %v", finalRead, r.LastCut)
@@ -52,46 +52,10 @@ func TestChallengeEndsWithACut(t *testing.T) {
 	}
 }
 
-func TestWhichTestsHaveALastCut(t *testing.T) {
-	const outlasts = "from 17 s until 3 s after the load"
-	for _, c := range []struct {
-		challenge string
-		typed     Options
-		given     []string
-		want      []string // for each test
-	}{
-		{"2", Options{}, nil, []string{"from 27 s until the end"}},
-		{"3b", Options{}, nil, []string{""}},
-		{"3d", Options{}, nil, []string{"", outlasts}},
-		{"6c", Options{}, nil, []string{outlasts, ""}},
-		{"3b", Options{Nemesis: "kill,partition"}, []string{"--nemesis"}, []string{outlasts}},
-		{"3c", Options{Nemesis: "kill"}, []string{"--nemesis"}, []string{""}},
-		{"3c", Options{NodeCount: 1}, []string{"--node-count"}, []string{""}},
-		{
-			"2",
-			Options{TimeLimit: 1},
-			[]string{"--time-limit"},
-			[]string{"from 0.5 s until the end"},
-		},
-	} {
-		chosen, _ := findChallenges(c.challenge)
-		var got []string
-		for _, o := range chosen[0].tests(with(DefaultOptions(), c.typed), c.given) {
-			_, when, _ := strings.Cut(strings.Join(conditions(o, 1), "\n"), " is isolated ")
-			when, _, _ = strings.Cut(when, "\n")
-			got = append(got, when)
-		}
-		if !slices.Equal(got, c.want) {
-			t.Errorf("%s %v: got %q, want %q", c.challenge, c.given, got, c.want)
-		}
-	}
-}
-
 // The first test of 6b has no faults, and the answer of a pass is about that test.
 func TestResultOfAChallengeNamesItsCut(t *testing.T) {
 	t.Parallel()
 	const note = "The challenge adds a cut: n"
-	chosen, _ := findChallenges("6b")
 	for _, c := range []struct {
 		sender sender
 		want   []string
@@ -99,21 +63,19 @@ func TestResultOfAChallengeNamesItsCut(t *testing.T) {
 		{gossiping, []string{"VALID\n  Withstood ", " requests.\n  " + note}},
 		{retrying(0), []string{"INVALID", note}},
 	} {
-		o := with(toyOptions(t, 4), Options{Rate: 20})
+		o := toyOptions(t, 4).With(Flags{Rate: 20})
 		node := using(launchSketch(registersReplica(c.sender)))
-		x := toyRunner(t, o, []string{"--rate", "--time-limit"}, node)
-		s, out := x.try(t.Context(), chosen[0], io.Discard), &strings.Builder{}
-		report.NewPrinter(out, false).Answer(s.answer())
-		wantInAnswer(t, out.String(), c.want...)
-		wantInAnswer(t, out.String(), "Repeat: maelraft test --challenge 6b", "--seed 7")
-		if card := s.card(true); !strings.Contains(card, "verdict of the test for dirty writes") {
-			t.Error(card)
+		x := take(t, "6b", o, toys(t, node), "--rate", "--time-limit")
+		wantInAnswer(t, x.text, c.want...)
+		wantInAnswer(t, x.text, "Repeat: maelraft test --challenge 6b", "--seed 7")
+		if !strings.Contains(x.text, "verdict of the test for dirty writes") {
+			t.Error(x.text)
 		}
-		sum := remarksOf(s.results)
-		if all := s.results[0].Figures.Operations.Total; sum.Faults.Requests != 3*all {
-			t.Errorf("the line counts %d requests, but each test has %d", sum.Faults.Requests, all)
+		if x.grades.Verdict() == checker.Valid { // the line counts the requests of all tests
+			each := x.results[0].Figures.Operations.Total
+			wantInAnswer(t, x.text, fmt.Sprint(" ", 3*each, " requests."))
 		}
-		if !strings.Contains(readFile(t, s.results[1].Store, report.PageFile), note) {
+		if !strings.Contains(readFile(t, x.results[1].Store, report.PageFile), note) {
 			t.Error("the report does not name the cut")
 		}
 	}
@@ -123,7 +85,7 @@ func TestFailureWithoutDroppedMessagesDoesNotNameTheCut(t *testing.T) {
 	t.Parallel()
 	o := testWithPartitions(t, "4", toyOptions(t, 1), "--time-limit")
 	r, _ := mustRun(t, "local", o, using(launchSketch(summing(0))))
-	notes := strings.Join(r.answer().Notes, " ")
+	notes := strings.Join(r.Answer().Notes, " ")
 	if r.Verdict != checker.Invalid || r.LastCut == nil || strings.Contains(notes, "cut") {
 		t.Errorf("%s, with the cut %v: %s", r.Verdict, r.LastCut, notes)
 	}

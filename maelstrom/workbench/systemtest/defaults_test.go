@@ -1,14 +1,19 @@
-package workbench
+package systemtest
 
 import (
+	"context"
 	"errors"
+	"fmt"
 	"io"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/alecthomas/kong"
+	"maelraft/maelstrom/workbench/internal/exit"
+	"maelraft/maelstrom/workbench/internal/store"
 )
 
 // wantRefusal checks that a command line is refused with a message that matches a pattern, in which
@@ -16,22 +21,30 @@ import (
 func wantRefusal(t *testing.T, flags, pattern string) {
 	t.Helper()
 	store := t.TempDir()
-	command, given, err := parseTest("--store " + store + " " + flags)
+	job, err := parseTest("--store " + store + " " + flags)
 	if err == nil {
-		_, err = command.grade(t.Context(), given, io.Discard)
-		err = withExitCode(err)
+		_, err = job.Run(t.Context(), io.Discard)
+		err = exit.WithCode(err)
 	}
-	code, message := describeExit(err)
+	code, message := exit.Describe(err)
 	start, part, _ := strings.Cut(pattern, "*")
 	matches := strings.HasPrefix(message, start) && strings.Contains(message, part)
-	if stored, _ := os.ReadDir(store); code != ExitBadArguments || !matches || len(stored) > 0 {
+	if stored, _ := os.ReadDir(store); code != exit.BadArguments || !matches || len(stored) > 0 {
 		t.Errorf("%s: exit code %d, %s; the store has %v", flags, code, message, stored)
 	}
 }
 
 func TestWrongPlanIsRefusedBeforeAnyNodeStarts(t *testing.T) {
 	t.Parallel()
-	cluster := "--cluster " + strings.Join((&fakeCluster{}).start(t, 2), ",")
+	var addresses []string
+	for _, name := range []string{"n1", "n2"} {
+		node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			fmt.Fprintf(w, `{"cluster":"test","node":%q}`, name)
+		}))
+		defer node.Close()
+		addresses = append(addresses, node.URL)
+	}
+	cluster := "--cluster " + strings.Join(addresses, ",")
 	for _, c := range []struct{ plan, flags, want string }{
 		{"1 2 kil n0", "", `test: --nemesis-plan *line 1: unknown fault "kil"`},
 		{"\n1 2 kill n5", "", `*line 2: unknown node "n5"`},
@@ -60,7 +73,7 @@ func TestPlanExtendsTheDefaultTimeLimit(t *testing.T) {
 		flags := "-w echo --node-count 2 --rate 1 --nemesis-plan " + writePlan(t, c.plan)
 		test := typeTest(t, flags+" "+c.flags, pingers("", time.Minute)).stages[0].Tests[0]
 		got := test.Command
-		hasFault := strings.Contains(readFile(t, test.Store, historyFile), "start-")
+		hasFault := strings.Contains(readFile(t, test.Store, store.HistoryFile), "start-")
 		if !strings.Contains(got, c.want) || !hasFault {
 			t.Errorf("%q must start a fault, and is repeated by %s", c.plan, got)
 		}
@@ -77,11 +90,16 @@ func TestFlagsAreJudgedWithTheDefaultsOfTheirTest(t *testing.T) {
 		"--challenge raft --concurrency 12",
 		"--scenario all --concurrency 12",
 	} {
-		command, given, err := parseTest(flags + " --bin " + otherProgram(t))
-		if err == nil {
-			err = command.prepare(given)
+		job, err := parseTest(flags + " --store " + t.TempDir() + " --bin " + otherProgram(t))
+		ctx, stop := context.WithCancel(t.Context())
+		job.Runner = func(context.Context, Request, io.Writer) (Result, error) {
+			stop()
+			return Result{}, ctx.Err()
 		}
-		if err != nil {
+		if err == nil {
+			_, err = job.Run(ctx, io.Discard)
+		}
+		if stop(); !errors.Is(err, context.Canceled) { // otherwise its first test has started
 			t.Errorf("%s: %v", flags, err)
 		}
 	}
@@ -97,70 +115,5 @@ func TestFlagsAreJudgedWithTheDefaultsOfTheirTest(t *testing.T) {
 		"--maelstrom-quirks --node-count 25 --json": "test: --node-count 25: Maelstrom hangs",
 	} {
 		wantRefusal(t, flags+" --bin "+otherProgram(t), want)
-	}
-}
-
-func TestProgramWithItsOwnParser(t *testing.T) {
-	t.Parallel()
-	var withOptions struct {
-		Options `embed:""`
-	}
-	var withCommand struct {
-		TestCommand `embed:""`
-	}
-	for program, o := range map[any]*Options{
-		&withOptions: &withOptions.Options, &withCommand: &withCommand.Options,
-	} {
-		parser := kong.Must(program)
-		_, err := parser.Parse([]string{"--nemesis-plan", writePlan(t, "1 2 kill n5")})
-		if err == nil || !strings.HasPrefix(err.Error(), "--nemesis-plan ") {
-			t.Errorf("a wrong plan gives %v", err)
-		}
-		var refusal *kong.ParseError
-		if !errors.As(err, &refusal) || refusal.ExitCode() != 80 {
-			t.Errorf("%v lacks kong's exit code for wrong usage", err)
-		}
-		_, err = parser.Parse([]string{"--nemesis-plan", writePlan(t, "1 2 kill n4")})
-		if err != nil || !o.Kills() || o.Bin != "" {
-			t.Errorf("%v; the options are %+v", err, o)
-		}
-		if o.NodeCount = 4; o.Validate() == nil {
-			t.Error("Validate accepts a wrong plan after the parser has returned")
-		}
-	}
-}
-
-// withHook is a program that looks at its options while kong is still parsing.
-type withHook struct {
-	TestCommand `embed:""`
-	saved       Options
-	refusal     error
-}
-
-func (w *withHook) AfterApply() error {
-	w.saved = w.Options
-	w.saved.NodeCount = -3
-	w.refusal = w.saved.Validate()
-	return nil
-}
-
-func TestValidateRejectsInsideAndAfterAProgramsHook(t *testing.T) {
-	t.Parallel()
-	var program withHook
-	if _, err := kong.Must(&program).Parse(nil); err != nil {
-		t.Fatal(err)
-	}
-	if later := program.saved.Validate(); program.refusal == nil || later == nil {
-		t.Errorf("got %v in the hook, and %v after it", program.refusal, later)
-	}
-}
-
-// The command in a drawn plan names faults.txt, which may be another plan in the user's directory.
-func TestPrintedCommandDoesNotReadItsPlan(t *testing.T) {
-	t.Parallel()
-	o := toyOptions(t, 1)
-	o.NemesisPlan = writePlan(t, "0 1 kill n0")
-	if got := commandLine(o); strings.Contains(got, "--bin") {
-		t.Error(got)
 	}
 }

@@ -1,4 +1,4 @@
-package workbench
+package systemtest
 
 import (
 	"os"
@@ -48,7 +48,7 @@ func TestFaultsExcuseOnlyThatNothingSucceeded(t *testing.T) {
 				flags += " --nemesis-plan " + file
 			}
 			typed := typeTest(t, flags, launchSketch(c.node))
-			if got := worstOf(typed.stages); got != c.want {
+			if got := typed.stages.Verdict(); got != c.want {
 				t.Errorf("got %s, want %s", got, c.want)
 			}
 		})

@@ -1,4 +1,4 @@
-package workbench
+package systemtest
 
 import (
 	"bufio"
@@ -17,6 +17,10 @@ import (
 	"time"
 
 	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/internal/check"
+	"maelraft/maelstrom/workbench/internal/exit"
+	"maelraft/maelstrom/workbench/internal/resultfile"
+	"maelraft/maelstrom/workbench/internal/store"
 	"maelraft/maelstrom/workbench/network"
 	"maelraft/maelstrom/workbench/report"
 )
@@ -109,28 +113,28 @@ func (j *job) finish(t *testing.T) {
 
 // checkStored checks that each file of the run has its end, and that the exit code is the verdict.
 func (j *job) checkStored(t *testing.T, stopped bool) {
-	dir := filepath.Join(j.store, latestLink)
+	dir := filepath.Join(j.store, store.LatestLink)
 	var r struct {
 		Verdict checker.Verdict
 		Reasons []string
 	}
-	decode(t, readFile(t, dir, resultsFile), &r)
+	decode(t, readFile(t, dir, resultfile.Name), &r)
 	if strings.Contains(fmt.Sprint(r.Reasons), "was stopped") != stopped ||
-		r.Verdict == checker.Invalid || j.ProcessState.ExitCode() != exitCode(r.Verdict) {
+		r.Verdict == checker.Invalid || j.ProcessState.ExitCode() != exit.Code(r.Verdict) {
 		t.Errorf("%v with the result %v", j.ProcessState, r)
 	}
-	answered := strings.Count(readFile(t, dir, historyFile), `"type":"ok"`)
+	answered := strings.Count(readFile(t, dir, store.HistoryFile), `"type":"ok"`)
 	for name, end := range map[string]string{
-		report.PageFile:      "</html>",
-		network.MessagesFile: `{"note":`,
-		logsDir + "/n0.log":  fmt.Sprintf("handled %d\n", answered),
+		report.PageFile:           "</html>",
+		network.MessagesFile:      `{"note":`,
+		store.LogsDir + "/n0.log": fmt.Sprintf("handled %d\n", answered),
 	} {
 		if !strings.Contains(readFile(t, dir, name), end) {
 			t.Errorf("%s lacks %q", name, end)
 		}
 	}
-	in, err := readInput(filepath.Join(dir, historyFile), CheckOptions{})
-	if err != nil || in.history.Incomplete != "" {
+	h, _, err := check.Read(filepath.Join(dir, store.HistoryFile))
+	if err != nil || h.Incomplete != "" {
 		t.Errorf("the history is not complete: %v", err)
 	}
 }

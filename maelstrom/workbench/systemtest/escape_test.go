@@ -1,4 +1,4 @@
-package workbench
+package systemtest
 
 import (
 	"errors"
@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"maelraft/maelstrom/cli"
-
+	"maelraft/maelstrom/workbench"
 	"maelraft/maelstrom/workbench/report"
 )
 
@@ -35,7 +35,7 @@ func TestNodeTextIsEscaped(t *testing.T) {
 	o.Workload, o.NodeCount, o.Rate = "echo", 1, 10
 	r, text := mustRun(t, "none", o, using(launchSketch(forger)))
 	checkEscaped(t, "the output of test", text)
-	_, text = mustCheck(t, CheckOptions{}, r.Store)
+	_, text = mustCheck(t, workbench.CheckOptions{}, r.Store)
 	checkEscaped(t, "the output of check", text)
 	checkEscaped(t, "an error", cli.ErrorText(errors.New(forgery)))
 }

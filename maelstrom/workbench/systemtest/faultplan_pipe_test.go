@@ -1,6 +1,6 @@
 //go:build unix
 
-package workbench
+package systemtest
 
 import (
 	"fmt"
@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"maelraft/maelstrom/workbench/internal/faultplan"
+	"maelraft/maelstrom/workbench/internal/store"
 )
 
 // pipePlan returns the path of a pipe with a short plan, as <(...) does in a shell.
@@ -43,8 +44,8 @@ var (
 
 // plansOfTheManual returns the plans in README.md and docs/.
 func plansOfTheManual(t *testing.T) []string {
-	manual := readFile(t, "../..", "README.md")
-	err := filepath.WalkDir("../../docs", func(path string, _ fs.DirEntry, err error) error {
+	manual := readFile(t, "../../..", "README.md")
+	err := filepath.WalkDir("../../../docs", func(path string, _ fs.DirEntry, err error) error {
 		if strings.HasSuffix(path, ".md") {
 			manual += readFile(t, "", path)
 		}
@@ -67,8 +68,8 @@ func plansOfTheManual(t *testing.T) []string {
 // injected returns the stored plan of each test, and the events of its faults.
 func (typed typedTest) injected(t *testing.T) (all []string) {
 	for _, test := range typed.stages[0].Tests {
-		all = append(all, readFile(t, test.Store, faultsFile))
-		for line := range strings.Lines(readFile(t, test.Store, historyFile)) {
+		all = append(all, readFile(t, test.Store, store.FaultsFile))
+		for line := range strings.Lines(readFile(t, test.Store, store.HistoryFile)) {
 			if _, event, _ := strings.Cut(line, `"nemesis"`); strings.Contains(event, `"line"`) {
 				all = append(all, event)
 			}

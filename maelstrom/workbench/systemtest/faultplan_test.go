@@ -1,4 +1,4 @@
-package workbench
+package systemtest
 
 import (
 	"fmt"
@@ -11,6 +11,9 @@ import (
 	"time"
 
 	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/internal/judge"
+	"maelraft/maelstrom/workbench/internal/options"
+	"maelraft/maelstrom/workbench/internal/store"
 	"maelraft/maelstrom/workbench/network"
 	"maelraft/maelstrom/workbench/process"
 )
@@ -43,9 +46,9 @@ func typePlan(t *testing.T, flags, plan string, nodes process.Launcher) (Result,
 	return mustType(t, echoFlags+flags+" --nemesis-plan "+writePlan(t, plan), nodes)
 }
 
-func planOptions(t *testing.T, seconds float64, plan string) Options {
+func planOptions(t *testing.T, seconds float64, plan string) Request {
 	o := toyOptions(t, seconds)
-	o.Workload, o.NodeCount, o.Rate, o.WatchLeader = "echo", 5, 5, watchAuto
+	o.Workload, o.NodeCount, o.Rate, o.WatchLeader = "echo", 5, 5, options.WatchAuto
 	o.NemesisPlan = writePlan(t, plan)
 	return o
 }
@@ -64,6 +67,8 @@ func pingers(leader string, period time.Duration) process.Launcher {
 }
 
 type ping network.JournalRecord
+
+func seconds(s float64) time.Duration { return time.Duration(s * float64(time.Second)) }
 
 func (m ping) in(from, to float64) bool { return seconds(from) <= m.Sent && m.Sent < seconds(to) }
 func (m ping) has(node string) bool     { return m.Src == node || m.Dest == node }
@@ -89,8 +94,8 @@ func pingsOf(t *testing.T, r Result) (pings []ping) {
 func TestEachLineActsOnlyInItsInterval(t *testing.T) {
 	t.Parallel()
 	r, text := typePlan(t, "--time-limit 17", examplePlan, pingers("n4", 23*time.Millisecond))
-	wantInAnswer(t, text, "Withstood 7 faults", filepath.Join(r.Store, faultsFile))
-	if stored := readFile(t, r.Store, faultsFile); stored != examplePlan {
+	wantInAnswer(t, text, "Withstood 7 faults", filepath.Join(r.Store, store.FaultsFile))
+	if stored := readFile(t, r.Store, store.FaultsFile); stored != examplePlan {
 		t.Error(stored)
 	}
 	exposed, lost, awake := 0.0, 0.0, map[string]bool{}
@@ -125,10 +130,10 @@ func TestEachLineActsOnlyInItsInterval(t *testing.T) {
 func TestPlannedSharesOfDuplicatesAndReordering(t *testing.T) {
 	t.Parallel()
 	for fault, want := range map[string]float64{"duplicate": 0.6, "reorder": 0.9} {
-		var b *bench
+		var e *judge.Evidence
 		mustRun(t, "", planOptions(t, 2, fmt.Sprint("0 end ", fault, " ", 100*want, "%")),
-			using(pingers("", 40*time.Millisecond)), func(running *bench) { b = running })
-		s := b.allMessages
+			using(pingers("", 40*time.Millisecond)), keeping(&e))
+		s := e.AllMessages
 		got := float64(s.Duplicated+s.Reordered) / float64(s.Servers.Sent)
 		if math.Abs(got-want) > 0.06 {
 			t.Errorf("%s affects %.2f of the messages", fault, got)
@@ -147,19 +152,20 @@ func TestResultNamesTheNodeHitInsteadOfTheLeader(t *testing.T) {
 	_, after, _ := strings.Cut(text, "line 1: cut ")
 	want := "No leader was known at 0 s, so line 1 of the plan hit " + after[:2] + " as the leader."
 	wantInAnswer(t, text, want)
-	if r.Verdict = checker.Invalid; !slices.Contains(r.answer().Notes, want) {
-		t.Errorf("a failure has only %q", r.answer().Notes)
+	if r.Verdict = checker.Invalid; !slices.Contains(r.Answer().Notes, want) {
+		t.Errorf("a failure has only %q", r.Answer().Notes)
 	}
 }
 
 func TestStoredFaultStaysAimedAtTheLeader(t *testing.T) {
 	t.Parallel()
 	const drawn = "--nemesis leader-cut,kill,pause --nemesis-interval 0.5"
-	store := typeTest(t, echoFlags+drawn, pingers("n1", time.Second)).store
-	plan := filepath.Join(store, latestLink, faultsFile) // the next test replaces the link
-	r, text := mustType(t, echoFlags+"--store "+store+" --nemesis-plan "+plan,
+	root := typeTest(t, echoFlags+drawn, pingers("n1", time.Second)).store
+	// The next test replaces the link.
+	plan := filepath.Join(root, store.LatestLink, store.FaultsFile)
+	r, text := mustType(t, echoFlags+"--store "+root+" --nemesis-plan "+plan,
 		pingers("n3", time.Second))
-	stored := strings.Join(strings.Fields(readFile(t, r.Store, faultsFile)), " ")
+	stored := strings.Join(strings.Fields(readFile(t, r.Store, store.FaultsFile)), " ")
 	for _, fault := range []string{"partition", "kill", "pause"} {
 		if !strings.Contains(stored, fault+" leader # n1") {
 			t.Errorf("no %s is aimed at the leader: %s", fault, stored)
@@ -222,7 +228,7 @@ func TestNoRequestPrecedesALineThatStartsAtZero(t *testing.T) {
 		}
 	})
 	r, _ := typePlan(t, "--time-limit 1 --rate 100", "0 end partition leader", slowStatus)
-	stored, err := os.ReadFile(filepath.Join(r.Store, historyFile))
+	stored, err := os.ReadFile(filepath.Join(r.Store, store.HistoryFile))
 	before, _, found := strings.Cut(string(stored), "start-partition")
 	if !found || strings.Contains(before, `"invoke"`) {
 		t.Errorf("%v; the history starts with:\n%.1000s", err, before)

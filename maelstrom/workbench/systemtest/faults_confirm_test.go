@@ -1,4 +1,4 @@
-package workbench
+package systemtest
 
 import (
 	"errors"
@@ -6,7 +6,12 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
+	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/internal/judge"
+	"maelraft/maelstrom/workbench/internal/options"
+	"maelraft/maelstrom/workbench/internal/store"
 	"maelraft/maelstrom/workbench/process"
 )
 
@@ -16,8 +21,8 @@ func TestFaultWithoutEffectIsNotRecorded(t *testing.T) {
 	for _, fault := range []string{"kill", "pause"} {
 		o := toyOptions(t, 3)
 		o.Nemesis, o.NemesisInterval, o.DataFlag = fault, 0.3, toyData
-		r, text, err := run(t, "none", o, func(b *bench) {
-			b.launch = func(id string, args []string) (*process.Running, error) {
+		r, text, err := run(t, "none", o, func(m *machine) {
+			m.Nodes = func(id string, args []string) (*process.Running, error) {
 				node, err := launchToy("none")(id, args)
 				var signaled atomic.Bool
 				kill := node.Kill
@@ -35,11 +40,28 @@ func TestFaultWithoutEffectIsNotRecorded(t *testing.T) {
 				return node, err
 			}
 		})
-		if !errors.As(err, new(*OptionError)) || !strings.Contains(text, "may still be running") {
+		if !errors.As(err, new(*options.Error)) || !strings.Contains(text, "may still be running") {
 			t.Errorf("%s: %v", fault, err)
 		}
-		if strings.Contains(readFile(t, r.Store, historyFile), "-"+fault) {
+		if strings.Contains(readFile(t, r.Store, store.HistoryFile), "-"+fault) {
 			t.Errorf("%s is in the history", fault)
+		}
+	}
+}
+
+// A missed fault matters only if the node has served meanwhile.
+func TestMissedFaultOfServingNodeIsUnknown(t *testing.T) {
+	t.Parallel()
+	for m, want := range map[judge.MissedFault]checker.Verdict{
+		{Node: "n0", Until: time.Second}:                   checker.Unknown,
+		{Node: "n9", Until: time.Second}:                   checker.Valid,
+		{Node: "n0", Since: time.Minute, Until: time.Hour}: checker.Valid,
+	} {
+		r, _, err := run(t, "none", toyOptions(t, 1), func(on *machine) {
+			on.Ended = func(e *judge.Evidence) { e.Missed = []judge.MissedFault{m} }
+		})
+		if err != nil || r.Verdict != want {
+			t.Errorf("%+v: %s, %v", m, r.Verdict, err)
 		}
 	}
 }

@@ -1,4 +1,4 @@
-package workbench
+package systemtest
 
 import (
 	"slices"
@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/internal/judge"
 	"maelraft/maelstrom/workbench/process"
 )
 
@@ -27,13 +28,13 @@ func lingering(nodes process.Launcher, d time.Duration) process.Launcher {
 func TestSlowExitIsInvisible(t *testing.T) {
 	t.Parallel()
 	nodes := lingering(pingers("", 50*time.Millisecond), 1500*time.Millisecond)
-	var b *bench
+	var e *judge.Evidence
 	r, text := mustRun(t, "", planOptions(t, 5, "1 3 kill n0 n1\n1 end loss 1%"), using(nodes),
-		func(running *bench) { b = running })
+		keeping(&e))
 	if r.Verdict != checker.Valid || r.Faults.Late != "" {
 		t.Error(text)
 	}
-	if at := b.load.History().Kills("n1")[0].Time; at > 1010*time.Millisecond {
+	if at := e.History.Kills("n1")[0].Time; at > 1010*time.Millisecond {
 		t.Errorf("the kill is recorded at %v", at)
 	}
 	for _, m := range pingsOf(t, r) {
@@ -53,7 +54,7 @@ func TestResultReportsALateFault(t *testing.T) {
 	wantInAnswer(t, text, "The end of line 1 of the plan, due at 1 s, came 100")
 	r.Verdict = checker.Invalid
 	isLate := func(note string) bool { return strings.Contains(note, "ms late") }
-	if !slices.ContainsFunc(r.answer().Notes, isLate) {
-		t.Errorf("a failure has only %q", r.answer().Notes)
+	if !slices.ContainsFunc(r.Answer().Notes, isLate) {
+		t.Errorf("a failure has only %q", r.Answer().Notes)
 	}
 }

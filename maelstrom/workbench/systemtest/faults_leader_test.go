@@ -1,4 +1,4 @@
-package workbench
+package systemtest
 
 import (
 	"fmt"
@@ -9,6 +9,8 @@ import (
 	"github.com/tidwall/gjson"
 
 	"maelraft/maelstrom/workbench/faults"
+	"maelraft/maelstrom/workbench/internal/judge"
+	"maelraft/maelstrom/workbench/internal/options"
 	"maelraft/maelstrom/workbench/network"
 	"maelraft/maelstrom/workbench/process"
 )
@@ -34,11 +36,11 @@ func heartbeaters(kind, claimant string) process.Launcher {
 }
 
 // phasesOf runs a test, and returns the phases that start a fault.
-func phasesOf(t *testing.T, o Options, nodes process.Launcher) (r Result, starts []faults.Phase) {
+func phasesOf(t *testing.T, o Request, nodes process.Launcher) (r Result, starts []faults.Phase) {
 	t.Helper()
-	var b *bench
-	r, _ = mustRun(t, "", o, using(nodes), func(running *bench) { b = running })
-	for _, p := range b.nemesis.Record() {
+	var e *judge.Evidence
+	r, _ = mustRun(t, "", o, using(nodes), keeping(&e))
+	for _, p := range e.Facts.Phases {
 		if p.StartsFault() {
 			starts = append(starts, p)
 		}
@@ -50,18 +52,18 @@ func TestLeaderIsTakenFromStatusOrMessages(t *testing.T) {
 	t.Parallel()
 	const usual, cut = "append_entries", "1 2 partition leader"
 	for _, c := range []struct{ name, kind, claimant, watch, names, plan, want string }{
-		{"no status", usual, "", watchAuto, "", cut, "n3"},
-		{"no reply to status", usual, "", watchOn, "", cut, "n3"},
-		{"no request for status", usual, "n1", watchOff, "", cut, "n3"},
-		{"status has priority", usual, "n1", watchOn, "", cut, "n1"},
-		{"status has no leader", usual, "none", watchOn, "", cut, "?"},
-		{"not a Raft", "beat", "", watchOff, "", cut, "?"},
-		{"other names", "beat", "", watchOff, "beat=append_entries", cut, "n3"},
-		{"lines that start together", usual, "", watchOff, "", "1 2 kill leader\n" + cut, "n3 n3"},
-		{"killed", usual, "", watchOff, "", "1 2 kill leader\n1.5 2 slow leader", "n3 ?"},
-		{"paused", usual, "", watchOff, "", "1 2 pause leader\n1.5 2 slow leader", "n3 ?"},
-		{"restarted", usual, "", watchOff, "", "1 1.1 kill leader\n1.5 2 slow leader", "n3 ?"},
-		{"heard again", usual, "", watchOff, "", "1 1.1 kill leader\n2.5 3 slow leader", "n3 n3"},
+		{"no status", usual, "", "auto", "", cut, "n3"},
+		{"no reply to status", usual, "", "on", "", cut, "n3"},
+		{"no request for status", usual, "n1", "off", "", cut, "n3"},
+		{"status has priority", usual, "n1", "on", "", cut, "n1"},
+		{"status has no leader", usual, "none", "on", "", cut, "?"},
+		{"not a Raft", "beat", "", "off", "", cut, "?"},
+		{"other names", "beat", "", "off", "beat=append_entries", cut, "n3"},
+		{"lines that start together", usual, "", "off", "", "1 2 kill leader\n" + cut, "n3 n3"},
+		{"killed", usual, "", "off", "", "1 2 kill leader\n1.5 2 slow leader", "n3 ?"},
+		{"paused", usual, "", "off", "", "1 2 pause leader\n1.5 2 slow leader", "n3 ?"},
+		{"restarted", usual, "", "off", "", "1 1.1 kill leader\n1.5 2 slow leader", "n3 ?"},
+		{"heard again", usual, "", "off", "", "1 1.1 kill leader\n2.5 3 slow leader", "n3 n3"},
 	} {
 		o := planOptions(t, 3, c.plan)
 		o.WatchLeader, o.RaftNames = c.watch, c.names
@@ -78,9 +80,9 @@ func TestLeaderIsTakenFromStatusOrMessages(t *testing.T) {
 }
 
 // drawnOptions are those of a test of echo with drawn faults, and without status.
-func drawnOptions(t *testing.T, nemesis string) Options {
+func drawnOptions(t *testing.T, nemesis string) Request {
 	o := planOptions(t, 12, "")
-	o.NemesisPlan, o.Nemesis, o.NemesisInterval, o.WatchLeader = "", nemesis, 0.3, watchOff
+	o.NemesisPlan, o.Nemesis, o.NemesisInterval, o.WatchLeader = "", nemesis, 0.3, "off"
 	return o
 }
 
@@ -116,7 +118,7 @@ func TestDrawnFaultSaysWhenItGuesses(t *testing.T) {
 func TestPlanFollowsTheElectionsOfARaft(t *testing.T) {
 	t.Parallel()
 	o := planOptions(t, 8, "1 3.5 partition leader\n2.5 3.5 kill leader\n5 end partition leader")
-	o.Workload, o.WatchLeader, o.DataFlag, o.Rate = linKV, watchOff, toyData, 50
+	o.Workload, o.WatchLeader, o.DataFlag, o.Rate = options.LinKV, "off", toyData, 50
 	o.Latency, o.Concurrency = 2, "4n"
 	r, starts := phasesOf(t, o, launchPlainRaft("", 150*time.Millisecond, 1))
 	leaders, terms := make([]string, len(starts)), make([]int64, len(starts))

@@ -1,4 +1,4 @@
-package workbench
+package systemtest
 
 import (
 	"bytes"
@@ -12,6 +12,8 @@ import (
 	"maelraft/internal/short"
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/faults"
+	"maelraft/maelstrom/workbench/internal/options"
+	"maelraft/maelstrom/workbench/internal/series"
 	"maelraft/maelstrom/workbench/process"
 	"maelraft/maelstrom/workbench/protocol"
 )
@@ -25,15 +27,15 @@ func TestFaultsOnToys(t *testing.T) {
 		strict                          checker.Verdict
 		slow                            bool
 	}{
-		{linKV, all, "none", toyData, checker.Valid, false},
-		{linKV, "one-way,bridge,loss,reorder,slow,pause", "none", "", checker.Valid, true},
-		{linKV, "duplicate", "none", "", checker.Valid, true},
-		{linKV, "duplicate,reorder", "none", "", checker.Valid, true},
+		{options.LinKV, all, "none", toyData, checker.Valid, false},
+		{options.LinKV, "one-way,bridge,loss,reorder,slow,pause", "none", "", checker.Valid, true},
+		{options.LinKV, "duplicate", "none", "", checker.Valid, true},
+		{options.LinKV, "duplicate,reorder", "none", "", checker.Valid, true},
 		{"g-counter", "duplicate", "none", "", checker.Valid, true},
 		// A duplicated write is rarely visible in a register, but always in a counter.
 		{"g-counter", "duplicate", "double-apply", "", checker.Invalid, true},
-		{linKV, "kill", "none", toyData, checker.Valid, true},
-		{linKV, "kill", "none", "", checker.Invalid, true}, // state in memory is lost
+		{options.LinKV, "kill", "none", toyData, checker.Valid, true},
+		{options.LinKV, "kill", "none", "", checker.Invalid, true}, // state in memory is lost
 	} {
 		for seed := range toySeeds() {
 			t.Run(fmt.Sprintf("%s/%s/%s%s/%d", c.workload, c.nemesis, c.defect, c.flag, seed), func(t *testing.T) {
@@ -43,7 +45,7 @@ func TestFaultsOnToys(t *testing.T) {
 				t.Parallel()
 				o := toyOptions(t, 8)
 				o.Nemesis, o.NemesisInterval, o.DataFlag, o.Seed = c.nemesis, 0.3, c.flag, seed+1
-				o.Workload, o.Latency, o.Rate, o.WatchLeader = c.workload, 2, 50, watchOn
+				o.Workload, o.Latency, o.Rate, o.WatchLeader = c.workload, 2, 50, options.WatchOn
 				o.Concurrency = "10n" // enough clients that each fault hits a message while most are blocked
 				r, _, err := run(t, c.defect, o)
 				if c.strict == checker.Invalid {
@@ -93,10 +95,10 @@ func TestScripts(t *testing.T) {
 				t.Skipf("%s is not installed", c.needs)
 			}
 			o := toyOptions(t, 2)
-			o.Bin = filepath.Join("testdata", c.script)
+			o.Bin = filepath.Join("..", "testdata", c.script)
 			o.NodeCount, o.Rate, o.Latency = c.nodes, 200, 50
 			out := &bytes.Buffer{}
-			r, err := Run(t.Context(), o, out)
+			r, err := series.Test(t.Context(), o, out)
 			if err != nil || r.Strict != c.strict || r.ViolationCount > 0 {
 				t.Errorf("%v %v %v\n%s", r.Strict, r.Reasons, err, out)
 			}

@@ -1,4 +1,4 @@
-package workbench
+package systemtest
 
 import (
 	"strings"
@@ -80,11 +80,11 @@ func TestFinalReadIsRetriedOnlyIfThatCanHelp(t *testing.T) {
 			n.on[kind] = func(m letter) { n.after(delay, func() { handle(m) }) }
 		}
 	}
-	one := Options{NodeCount: 1}
+	one := Flags{NodeCount: 1}
 	for _, c := range []struct {
 		name    string
 		node    func(*sketch)
-		options Options
+		options Flags
 		retried bool
 		want    checker.Verdict
 	}{
@@ -111,7 +111,7 @@ func TestQuirksRetryAMalformedFinalReadOnce(t *testing.T) {
 		newSetNode(n)
 		n.after(settle, func() { n.on["read"] = func(m letter) { reads++; n.ok(m, nil) } })
 	}
-	mistake{node: node, options: Options{NodeCount: 1, MaelstromQuirks: true}}.run(t, "broadcast")
+	mistake{node: node, options: Flags{NodeCount: 1, MaelstromQuirks: true}}.run(t, "broadcast")
 	if reads != 2 {
 		t.Errorf("the node got %d final reads", reads)
 	}

@@ -1,6 +1,7 @@
-package workbench
+package systemtest
 
 import (
+	"cmp"
 	"encoding/json"
 	"io"
 	"strings"
@@ -10,27 +11,53 @@ import (
 	"maelraft/internal/testterminal"
 	"maelraft/maelstrom/cli"
 	"maelraft/maelstrom/internal/base/printable"
-	"maelraft/maelstrom/workbench/internal/inprocess"
+	"maelraft/maelstrom/workbench"
+	"maelraft/maelstrom/workbench/internal/options"
+	"maelraft/maelstrom/workbench/internal/resultfile"
+	"maelraft/maelstrom/workbench/internal/series"
 	"maelraft/maelstrom/workbench/process"
 )
 
 // typedTest is what a command line has left behind.
 type typedTest struct {
-	stages []stageGrade
+	stages series.Grades
 	screen *testterminal.Terminal
 	store  string
 }
 
-// parseTest parses the flags of maelraft test, and returns the names of those that are given.
-func parseTest(flags string) (TestCommand, []string, error) {
+// parseTest parses the flags of maelraft test, and returns its job.
+func parseTest(flags string) (series.Job, error) {
 	var commands struct {
-		Test TestCommand `cmd:""`
+		Test workbench.TestCommand `cmd:""`
 	}
 	parsed, err := cli.NewParser("maelraft", &commands).Parse(strings.Fields("test " + flags))
 	if err != nil {
-		return TestCommand{}, nil, cli.BadArguments(err)
+		return series.Job{}, cli.BadArguments(err)
 	}
-	return commands.Test, given(parsed), nil
+	c := commands.Test
+	j := series.Job{
+		Request: options.NewRequest(Flags(c.Options)), Runner: series.Test,
+		Challenge: c.Challenge, Seeds: c.Seeds, Parallel: c.Parallel,
+	}
+	for _, p := range parsed.Path {
+		if p.Flag != nil {
+			j.Given = append(j.Given, "--"+p.Flag.Name)
+		}
+	}
+	return j, nil
+}
+
+// maelstromOptions returns the request of maelstrom test, with a store of the test's own.
+func maelstromOptions(t *testing.T, line string) Request {
+	t.Helper()
+	var flags options.MaelstromFlags
+	_, err := cli.NewParser("test", &flags).Parse(strings.Fields("--bin node " + line))
+	o, refusal := flags.Request()
+	if err = cmp.Or(err, refusal); err != nil {
+		t.Fatalf("%s: %v", line, err)
+	}
+	o.Store = t.TempDir()
+	return o
 }
 
 // typeTestTo runs maelraft test with the flags, in virtual time.
@@ -38,13 +65,12 @@ func typeTestTo(t *testing.T, out io.Writer, flags string, nodes process.Launche
 	t.Helper()
 	typed := typedTest{store: t.TempDir()}
 	flags = "--store " + typed.store + " --bin " + otherProgram(t) + " " + flags
-	command, given, err := parseTest(flags)
+	job, err := parseTest(flags)
 	if err != nil {
 		t.Fatal(err)
 	}
 	synctest.Test(t, func(t *testing.T) {
-		ctx := inprocess.WithNodes(t.Context(), nodes)
-		if typed.stages, err = command.grade(ctx, given, out); err != nil {
+		if typed.stages, err = job.Run(onMachine(t.Context(), nodes), out); err != nil {
 			t.Fatal(err)
 		}
 	})
@@ -70,9 +96,52 @@ func mustType(t *testing.T, flags string, nodes process.Launcher) (r Result, tex
 	var out strings.Builder
 	dir := typeTestTo(t, &out, flags, nodes).stages[0].Tests[0].Store
 	t.Log(out.String())
-	if err := json.Unmarshal([]byte(readFile(t, dir, resultsFile)), &r); err != nil {
+	if err := json.Unmarshal([]byte(readFile(t, dir, resultfile.Name)), &r); err != nil {
 		t.Fatal(err)
 	}
 	r.Store = dir
 	return r, out.String()
+}
+
+// mustCheck checks a file or a run, and returns the result and the output.
+func mustCheck(
+	t *testing.T, opts workbench.CheckOptions, path string,
+) (workbench.CheckResult, string) {
+	t.Helper()
+	var out strings.Builder
+	opts.Files = []string{path}
+	r, err := workbench.Check(t.Context(), opts, &out)
+	if err != nil {
+		t.Fatalf("%s: %v\n%s", path, err, &out)
+	}
+	return r, out.String()
+}
+
+func checkPath(t *testing.T, path string) workbench.CheckResult {
+	t.Helper()
+	r, _ := mustCheck(t, workbench.CheckOptions{}, path)
+	return r
+}
+
+func outputOfCheck(t *testing.T, files ...string) string {
+	t.Helper()
+	out := &strings.Builder{}
+	_, err := workbench.Check(t.Context(), workbench.CheckOptions{Files: files}, out)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return out.String()
+}
+
+// wantInAnswer requires that the answer that ends an output has the parts, in this order.
+func wantInAnswer(t *testing.T, text string, parts ...string) {
+	t.Helper()
+	_, answer, _ := strings.Cut(text, "Result: ")
+	rest, found := answer, false
+	for _, part := range parts {
+		if _, rest, found = strings.Cut(rest, part); !found {
+			t.Errorf("the answer lacks %q:\n%s", part, answer)
+			return
+		}
+	}
 }

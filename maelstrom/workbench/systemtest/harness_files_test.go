@@ -1,4 +1,4 @@
-package workbench
+package systemtest
 
 import (
 	"encoding/json"
@@ -32,4 +32,13 @@ func decode(t *testing.T, text string, into any) {
 	if err := json.Unmarshal([]byte(text), into); err != nil {
 		t.Fatalf("%v in %s", err, text)
 	}
+}
+
+// otherProgram returns the path of an executable that is not the running one.
+func otherProgram(t *testing.T) string {
+	path := filepath.Join(t.TempDir(), "node.exe")
+	if err := os.WriteFile(path, []byte("#!/bin/sh\n"), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	return path
 }

@@ -1,4 +1,4 @@
-package workbench
+package systemtest
 
 import (
 	"regexp"
@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/internal/options"
+	"maelraft/maelstrom/workbench/internal/shell"
 	"maelraft/maelstrom/workbench/process"
 	"maelraft/maelstrom/workbench/report"
 )
@@ -15,9 +17,9 @@ import (
 // mistake is a node, and the advice that it must get. Its last screen is in testdata/screens.
 type mistake struct {
 	name    string
-	source  string  // a public question or note that describes the mistake
-	options Options // those that differ from the defaults
-	linked  bool    // the bench runs under the name maelstrom
+	source  string // a public question or note that describes the mistake
+	options Flags  // those that differ from the defaults
+	linked  bool   // the bench runs under the name maelstrom
 	// node makes the mistake unless sketch.mended is set. Then it applies the advice and nothing
 	// else, or without advice it is correct.
 	node func(*sketch)
@@ -37,28 +39,28 @@ type mistake struct {
 	check func(*testing.T, report.Finding)
 
 	// mendedOptions are added for the mended node, if the advice is about the test's options.
-	mendedOptions Options
+	mendedOptions Flags
 	// remains matches the name and the text of each finding of the mended node, if it has a second
 	// mistake. Otherwise that node must be valid.
 	remains string
 }
 
 var (
-	cutOften    = Options{Nemesis: "partition", NemesisInterval: 0.5}
-	killedOften = Options{Nemesis: "kill", NemesisInterval: 2, TimeLimit: 30, Rate: 5}
+	cutOften    = Flags{Nemesis: "partition", NemesisInterval: 0.5}
+	killedOften = Flags{Nemesis: "kill", NemesisInterval: 2, TimeLimit: 30, Rate: 5}
 )
 
 // testOptions returns all options of the mistake's test.
-func (m mistake) testOptions(t *testing.T, workload string) Options {
+func (m mistake) testOptions(t *testing.T, workload string) Request {
 	o := toyOptions(t, 2)
 	if m.linked {
-		o = with(maelstromDefaults(), Options{Store: o.Store, TimeLimit: o.TimeLimit, Seed: o.Seed})
-		o.Nodes, o.caller.program, o.caller.linked = o.Nodes[:3], "./maelstrom", true
+		o = maelstromOptions(t, "-w echo").With(Flags{TimeLimit: o.TimeLimit, Seed: o.Seed})
+		o.Nodes, o.Added.Program = o.Nodes[:3], shell.Program{Name: "./maelstrom", Linked: true}
 	}
 	o.Bin = otherProgram(t) // maelraft's own node gets other advice
-	o = with(with(o, Options{Workload: workload, Rate: 50, Latency: 10}), m.options)
-	if !m.linked && o.Workload != linKV { // there the default would start a further node
-		o.WatchLeader = watchAuto
+	o = o.With(Flags{Workload: workload, Rate: 50, Latency: 10}).With(m.options)
+	if !m.linked && o.Workload != options.LinKV { // there the default would start a further node
+		o.WatchLeader = options.WatchAuto
 	}
 	return o
 }
@@ -78,7 +80,7 @@ func (m mistake) launcher() process.Launcher {
 }
 
 // run tests the node, and returns the result and the output to a pipe.
-func (m mistake) run(t *testing.T, workload string, prepare ...func(*bench)) (Result, string) {
+func (m mistake) run(t *testing.T, workload string, prepare ...func(*machine)) (Result, string) {
 	t.Helper()
 	prepare = slices.Insert(prepare, 0, using(m.launcher()))
 	r, text, _ := run(t, m.name, m.testOptions(t, workload), prepare...) // r describes any error
@@ -94,7 +96,7 @@ func (m mistake) mended() mistake {
 	if m.raftBug = ""; node != nil {
 		m.node = func(n *sketch) { n.mended = true; node(n) }
 	}
-	m.options = with(m.options, m.mendedOptions)
+	m.options = m.options.With(m.mendedOptions)
 	return m
 }
 

@@ -1,4 +1,4 @@
-package workbench
+package systemtest
 
 import (
 	"bytes"
@@ -6,49 +6,67 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"maelraft/internal/testseed"
+	"maelraft/maelstrom/workbench/history"
+	"maelraft/maelstrom/workbench/internal/inprocess"
+	"maelraft/maelstrom/workbench/internal/judge"
+	"maelraft/maelstrom/workbench/internal/options"
+	"maelraft/maelstrom/workbench/internal/series"
 	"maelraft/maelstrom/workbench/process"
 )
 
+// The tests use these types in most of their lines.
+type (
+	Flags   = options.Flags
+	Request = options.Request
+	Result  = judge.Result
+	machine = inprocess.Machine
+)
+
+// How long a client waits for a reply, and how long the nodes get to converge, in most workloads.
+const replyTimeout, settle = 5 * time.Second, 10 * time.Second
+
 // toyOptions are those of a short test of a toy.
-func toyOptions(t *testing.T, seconds float64) Options {
+func toyOptions(t *testing.T, seconds float64) Request {
 	t.Helper()
-	o := DefaultOptions()
+	o := Request{Flags: options.Default()}
 	bin, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)
 	}
 	o.Bin, o.Store = bin, t.TempDir()
 	o.NodeCount, o.Rate, o.TimeLimit, o.Seed = 3, 300, seconds, 7
-	o.WatchLeader = watchOff
+	o.WatchLeader = options.WatchOff
 	return o
 }
 
+// onMachine returns a context in which the bench runs these nodes. It needs testing/synctest.
+func onMachine(ctx context.Context, nodes process.Launcher) context.Context {
+	return inprocess.With(ctx, machine{Nodes: nodes})
+}
+
 // run tests in-process toys in virtual time, so sleeps are free and machine load has no effect.
-// Each step of prepare may modify the bench before it starts.
+// Each step of prepare may modify the machine before the test starts.
 func run(
-	t *testing.T, defect string, o Options, prepare ...func(*bench),
+	t *testing.T, defect string, o Request, prepare ...func(*machine),
 ) (r Result, text string, err error) {
 	t.Helper()
 	if o.Seed == 0 {
 		o.Seed = testseed.Get(t)
 	}
 	synctest.Test(t, func(t *testing.T) {
-		out := &bytes.Buffer{}
-		var b *bench
-		if b, err = newToyBench(defect, o, out); err != nil {
-			return
-		}
+		out, m := &bytes.Buffer{}, machine{Nodes: launchToy(defect)}
 		for _, step := range prepare {
-			step(b)
+			step(&m)
 		}
 		start := time.Now()
-		r, err = b.run(t.Context())
+		r, err = series.Test(inprocess.With(t.Context(), m), o, out)
 		t.Logf("%s took %v:\n%s", defect, time.Since(start), out)
 		text = out.String()
 		if err == nil {
@@ -59,7 +77,7 @@ func run(
 }
 
 // mustRun is like run, but ends the test after an error.
-func mustRun(t *testing.T, defect string, o Options, prepare ...func(*bench)) (Result, string) {
+func mustRun(t *testing.T, defect string, o Request, prepare ...func(*machine)) (Result, string) {
 	t.Helper()
 	r, text, err := run(t, defect, o, prepare...)
 	if err != nil {
@@ -69,38 +87,19 @@ func mustRun(t *testing.T, defect string, o Options, prepare ...func(*bench)) (R
 }
 
 // using replaces the toys with other nodes.
-func using(nodes process.Launcher) func(*bench) { return func(b *bench) { b.launch = nodes } }
+func using(nodes process.Launcher) func(*machine) { return func(m *machine) { m.Nodes = nodes } }
 
-// toyRunner returns a runner of challenges whose tests run in virtual time.
-func toyRunner(t *testing.T, o Options, given []string, prepare ...func(*bench)) challengeRunner {
-	runToys := func(_ context.Context, o Options, _ io.Writer) (Result, error) {
-		r, _, err := run(t, "none", o, prepare...)
-		return r, err
-	}
-	return challengeRunner{o, given, runToys}
-}
-
-// newToyBench returns a bench on virtual time.
-func newToyBench(defect string, o Options, out io.Writer) (*bench, error) {
-	b, err := newBench(o, out)
-	if err != nil {
-		return nil, err
-	}
-	b.useFunctions(launchToy(defect))
-	return b, nil
+// keeping stores the evidence of the test in e.
+func keeping(e **judge.Evidence) func(*machine) {
+	return func(m *machine) { m.Ended = func(ended *judge.Evidence) { *e = ended } }
 }
 
 // runProcesses runs a test of toys as real processes.
-func runProcesses(ctx context.Context, t *testing.T, defect string, o Options) (Result, string, error) {
+func runProcesses(ctx context.Context, t *testing.T, defect string, o Request) (Result, string, error) {
 	t.Helper()
-	out := &bytes.Buffer{}
-	b, err := newBench(o, out)
-	if err != nil {
-		return Result{}, "", err
-	}
-	b.launch = process.Program(o.Bin, toyVariable+"="+defect)
-	start := time.Now()
-	r, err := b.run(ctx)
+	o.NodeArgs = []string{toyFlag, defect}
+	out, start := &bytes.Buffer{}, time.Now()
+	r, err := series.Test(ctx, o, out)
 	t.Logf("%s took %v:\n%s", defect, time.Since(start), out)
 	return r, out.String(), err
 }
@@ -170,4 +169,9 @@ func (g *gate) close(closed bool) {
 	defer g.mu.Unlock()
 	g.closed = closed
 	g.opened.Broadcast()
+}
+
+// inPhase returns the operations of a phase.
+func inPhase(ops []*history.Op, phase history.Phase) []*history.Op {
+	return slices.DeleteFunc(slices.Clone(ops), func(o *history.Op) bool { return o.Phase != phase })
 }

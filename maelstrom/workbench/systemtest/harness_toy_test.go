@@ -1,4 +1,4 @@
-package workbench
+package systemtest
 
 import (
 	"bufio"
@@ -15,25 +15,26 @@ import (
 	"go.uber.org/goleak"
 
 	"maelraft/maelstrom/cli"
+	"maelraft/maelstrom/workbench"
 	"maelraft/maelstrom/workbench/members"
 )
 
-// toyVariable makes the test binary run as a toy node. Its value names a defect.
-const toyVariable = "WORKBENCH_TOY"
+// toyFlag, as the first argument, makes the test binary run as a toy node. A defect follows it.
+const toyFlag = "--toy"
 
 // commandVariable makes the test binary run as maelraft, with some commands of the bench.
 const commandVariable = "WORKBENCH_COMMAND"
 
 func TestMain(m *testing.M) {
-	if defect, ok := os.LookupEnv(toyVariable); ok {
-		os.Exit(runToy(defect, os.Args, newGate(), os.Stdin, os.Stdout, os.Stderr))
+	if len(os.Args) > 2 && os.Args[1] == toyFlag {
+		os.Exit(runToy(os.Args[2], os.Args, newGate(), os.Stdin, os.Stdout, os.Stderr))
 	}
 	if os.Getenv(commandVariable) != "" {
 		cli.Run(cli.NewParser("maelraft", &struct {
-			Test   TestCommand   `cmd:""`
-			Search SearchCommand `cmd:""`
-			Replay ReplayCommand `cmd:""`
-			Check  CheckCommand  `cmd:""`
+			Test   workbench.TestCommand   `cmd:""`
+			Search workbench.SearchCommand `cmd:""`
+			Replay workbench.ReplayCommand `cmd:""`
+			Check  workbench.CheckCommand  `cmd:""`
 		}{}))
 		return
 	}

@@ -1,9 +1,11 @@
-package workbench
+package systemtest
 
 import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"maelraft/maelstrom/workbench/internal/spec"
 )
 
 // Scripts find the files of a maelstrom test through any of Jepsen's three links.
@@ -12,7 +14,7 @@ func TestMaelstromStore(t *testing.T) {
 	o := maelstromOptions(t, "--node-count 1 --concurrency 2n --rate 50 --time-limit 1 --seed 7")
 	r, text := mustRun(t, "none", o)
 	read := func(link, name string) string { return readFile(t, r.Store, "../../"+link+"/"+name) }
-	if log := read("current", "jepsen.log"); log != maelstromBanner+"\n"+text {
+	if log := read("current", "jepsen.log"); log != spec.MaelstromBanner+"\n"+text {
 		t.Errorf("jepsen.log is not a copy of the output:\n%s", log)
 	}
 	results, ops := read("latest", "results.edn"), r.Figures.Operations.Total
@@ -26,19 +28,5 @@ func TestMaelstromStore(t *testing.T) {
 	}
 	if !strings.Contains(read("latest", "messages.svg"), "init_ok") {
 		t.Error("messages.svg shows no init_ok")
-	}
-}
-
-func TestRuledOutModels(t *testing.T) {
-	t.Parallel()
-	for anomalies, want := range map[string]string{
-		"":                 "[] []",
-		"G2-item-realtime": "[strong-serializable] []",
-		"G2-item G-single-item-realtime": "[repeatable-read strong-snapshot-isolation] " +
-			"[serializable strong-session-serializable strong-serializable]",
-	} {
-		if got := fmt.Sprint(ruledOutModels(strings.Fields(anomalies))); got != want {
-			t.Errorf("%s rules out %s, want %s", anomalies, got, want)
-		}
 	}
 }

@@ -1,10 +1,14 @@
-package workbench
+package systemtest
 
 import (
+	"context"
+	"io"
 	"slices"
 	"strings"
 	"testing"
 	"time"
+
+	"maelraft/maelstrom/workbench/checker"
 )
 
 // viaHub makes n0 the only neighbor of every other node.
@@ -43,18 +47,19 @@ func TestAdviceOnLatencyTargets(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
-			o := with(toyOptions(t, 2), Options{Rate: 100, Latency: 140})
+			o := toyOptions(t, 2).With(Flags{Rate: 100, Latency: 140})
 			given := []string{"--time-limit", "--latency", "--nemesis"} // without a second test
-			out := &strings.Builder{}
-			x := toyRunner(t, o, given, using(launchSketch(c.node)), func(b *bench) {
-				b.opts.caller.narrate = nil // run requires the page to have the test's own verdict
-			})
-			code, err := x.runChallenges(t.Context(), "3d", out)
-			_, answer, _ := strings.Cut(out.String(), "Result:")
+			runner := func(ctx context.Context, o Request, w io.Writer) (Result, error) {
+				o.Added.Narrate = nil // run requires the page to have the test's own verdict
+				return toys(t, using(launchSketch(c.node)))(ctx, o, w)
+			}
+			x := take(t, "3d", o, runner, given...)
+			_, answer, _ := strings.Cut(x.text, "Result:")
+			isMissed := x.grades.Verdict() != checker.Valid
 			isAdvised := strings.Contains(answer, "hops")
-			if err != nil || (code != ExitValid) != c.missed || isAdvised != (c.advice != "") ||
+			if x.err != nil || isMissed != c.missed || isAdvised != (c.advice != "") ||
 				!strings.Contains(answer, c.advice) {
-				t.Error(err, out)
+				t.Error(x.err, x.text)
 			}
 		})
 	}

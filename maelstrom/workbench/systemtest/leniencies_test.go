@@ -1,4 +1,4 @@
-package workbench
+package systemtest
 
 import (
 	"html"
@@ -9,7 +9,9 @@ import (
 	"testing"
 	"time"
 
+	"maelraft/maelstrom/workbench"
 	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/internal/exit"
 	"maelraft/maelstrom/workbench/internal/subject"
 	"maelraft/maelstrom/workbench/report"
 )
@@ -57,22 +59,22 @@ func failFirstFinalRead(n *sketch) {
 
 func TestLeniencyWithholdsOnlyTheOfficialVerdict(t *testing.T) {
 	t.Parallel()
-	counter := Options{Workload: "g-counter", NodeCount: 1}
+	counter := Flags{Workload: "g-counter", NodeCount: 1}
 	for name, m := range map[string]mistake{
 		"held-message":    {node: greetEarly},
-		"late-reply":      {node: echoOnceLate, options: Options{TimeLimit: 8}},
+		"late-reply":      {node: echoOnceLate, options: Flags{TimeLimit: 8}},
 		"retried-final":   {node: failFirstFinalRead, options: counter},
 		"merged-replicas": {node: readLWW},
 	} {
 		r, text := m.run(t, "echo")
-		if r.ExitCode() != 0 || r.Official != checker.Unknown || len(r.Findings) > 0 {
+		if exit.Code(r.Verdict) != 0 || r.Official != checker.Unknown || len(r.Findings) > 0 {
 			t.Errorf("%s: %s, officially %s, with %v", name, r.Verdict, r.Official, r.Findings)
 		}
 		if len(r.Reasons) != 1 || !r.Causes[0].Subject.Is(subject.Of(subject.Leniency, name)) {
 			t.Errorf("%s: the causes are %+v", name, r.Causes)
 		}
 		page, err := os.ReadFile(filepath.Join(r.Store, report.PageFile))
-		note := r.leniencyNote()
+		note := r.LeniencyNote()
 		if err != nil || !strings.Contains(html.UnescapeString(string(page)), note) {
 			t.Errorf("the page lacks %q: %v", note, err)
 		}
@@ -82,7 +84,7 @@ func TestLeniencyWithholdsOnlyTheOfficialVerdict(t *testing.T) {
 		if len("  "+note) > 80 {
 			t.Errorf("%q needs two rows", note)
 		}
-		again, err := Check(t.Context(), CheckOptions{Files: []string{r.Store}}, io.Discard)
+		again, err := workbench.Check(t.Context(), workbench.CheckOptions{Files: []string{r.Store}}, io.Discard)
 		if err != nil || again.ExitCode() != 0 || again.Official != checker.Unknown {
 			t.Errorf("%s: check says %s and %s: %v", name, again.Verdict, again.Official, err)
 		}
@@ -91,7 +93,7 @@ func TestLeniencyWithholdsOnlyTheOfficialVerdict(t *testing.T) {
 
 func TestMessageDeliveredOnTimeIsNoLeniency(t *testing.T) {
 	t.Parallel()
-	for _, o := range []Options{{Latency: 200}, {MaelstromQuirks: true}} {
+	for _, o := range []Flags{{Latency: 200}, {MaelstromQuirks: true}} {
 		r, _ := mistake{node: greetEarly, options: o}.run(t, "echo")
 		if r.Official != checker.Valid {
 			t.Errorf("officially %s: %q", r.Official, r.Reasons)
@@ -102,11 +104,11 @@ func TestMessageDeliveredOnTimeIsNoLeniency(t *testing.T) {
 // On a busy machine the nodes start at different times, and the first greets the others.
 func TestOwnNodeGetsMessagesBeforeInit(t *testing.T) {
 	t.Parallel()
-	command := TestCommand{Options: with(toyOptions(t, 1), Options{Workload: "echo"})}
-	if err := command.useDefaults(nil); err != nil {
+	o, err := toyOptions(t, 1).With(Flags{Workload: "echo"}).WithDefaultNode()
+	if err != nil {
 		t.Fatal(err)
 	}
-	r, text := mustRun(t, "greets", command.Options, using(launchSketch(greetEarly)))
+	r, text := mustRun(t, "greets", o, using(launchSketch(greetEarly)))
 	if r.Official != checker.Valid || strings.Contains(text, saysLenient) {
 		t.Errorf("officially %s: %q", r.Official, r.Reasons)
 	}
@@ -114,13 +116,9 @@ func TestOwnNodeGetsMessagesBeforeInit(t *testing.T) {
 
 func TestLeniencyChangesNoGrade(t *testing.T) {
 	t.Parallel()
-	c := challenge{name: "greeting", options: Options{Workload: "echo"}}
-	x := toyRunner(t, toyOptions(t, 1), nil, using(launchSketch(greetEarly)))
-	s := x.try(t.Context(), c, io.Discard)
-	if s.verdict() != checker.Valid || !strings.Contains(s.card(false), saysLenient) {
-		t.Errorf("%s: %s", s.verdict(), s.card(false))
-	}
-	if x.latest(c) == nil {
-		t.Error("the test is no baseline for the next challenge")
+	nodes := toys(t, using(launchSketch(greetEarly)))
+	x := take(t, "1", toyOptions(t, 1), nodes, "--node-count", "--time-limit")
+	if x.grades.Verdict() != checker.Valid || !strings.Contains(x.text, "this run. "+saysLenient) {
+		t.Errorf("%s: %s", x.grades.Verdict(), x.text)
 	}
 }

@@ -1,4 +1,4 @@
-package workbench
+package systemtest
 
 import (
 	"path/filepath"
@@ -9,6 +9,8 @@ import (
 
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/clock"
+	"maelraft/maelstrom/workbench/internal/check"
+	"maelraft/maelstrom/workbench/internal/store"
 )
 
 // slowly returns a node that takes in its input at once, and spends a time on each message.
@@ -68,7 +70,7 @@ func (n *sketch) successor() string {
 	return n.peers[i%len(n.peers)]
 }
 
-var fiveOnGrid = Options{NodeCount: 5, Rate: 10, Topology: "grid"}
+var fiveOnGrid = Flags{NodeCount: 5, Rate: 10, Topology: "grid"}
 
 func TestSlowForwardingLoopIsDetected(t *testing.T) {
 	t.Parallel()
@@ -78,11 +80,11 @@ func TestSlowForwardingLoopIsDetected(t *testing.T) {
 		{name: "growing backlog", node: slowly(cost, forwardsAll(toNeighbors))},
 		{name: "threads", node: inThreads(cost, forwardsAll(toNeighbors))},
 		{name: "steady backlog", node: slowly(cost/4, forwardsAll(toOtherNeighbors))},
-		{name: "replies first", options: Options{NodeCount: 3}, node: slowly(cost, ring(true))},
+		{name: "replies first", options: Flags{NodeCount: 3}, node: slowly(cost, ring(true))},
 	} {
 		t.Run(m.name, func(t *testing.T) {
 			t.Parallel()
-			m.options = with(fiveOnGrid, m.options)
+			m.options = fiveOnGrid.With(m.options)
 			r, _ := m.run(t, "broadcast")
 			f := r.FirstFinding()
 			isNamed := strings.Contains(f.Advice, "already seen") ||
@@ -90,7 +92,7 @@ func TestSlowForwardingLoopIsDetected(t *testing.T) {
 			if r.Strict != checker.Invalid || !isNamed {
 				t.Errorf("%s: %+v", r.Strict, f)
 			}
-			h, _, err := readHistory(filepath.Join(r.Store, historyFile), CheckOptions{})
+			h, _, err := check.Read(filepath.Join(r.Store, store.HistoryFile))
 			if err != nil || h.Notes[len(h.Notes)-1].F != checker.Flood {
 				t.Errorf("the stored history has no flood; error: %v", err)
 			}
@@ -188,13 +190,13 @@ func TestCorrectNodesHaveNoForwardingLoop(t *testing.T) {
 	t.Parallel()
 	neighbors := func(s *setNode) []string { return s.neighbors }
 	next := func(s *setNode) []string { return []string{s.successor()} }
-	two, complete := Options{NodeCount: 2}, Options{NodeCount: 6, Topology: "total", Rate: 20}
+	two, complete := Flags{NodeCount: 2}, Flags{NodeCount: 6, Topology: "total", Rate: 20}
 	for _, m := range []mistake{
 		{name: "periodic", node: periodic(time.Second, neighbors)},
 		{name: "periodic on a ring", node: periodic(400*time.Millisecond, next)},
 		{name: "periodic in a pair", options: two, node: alternating},
 		{name: "retransmission", node: retransmitting},
-		{name: "heartbeat", options: Options{NodeCount: 3, Topology: "total"}, node: heartbeating},
+		{name: "heartbeat", options: Flags{NodeCount: 3, Topology: "total"}, node: heartbeating},
 		{name: "batches", node: batching},
 		{name: "token", node: passingToken},
 		{name: "duplicates suppressed", options: complete, node: flooding(func(*setNode) {})},
@@ -214,7 +216,7 @@ func TestCorrectNodesHaveNoForwardingLoop(t *testing.T) {
 		} {
 			t.Run(m.name+"/"+speed, func(t *testing.T) {
 				t.Parallel()
-				slow := mistake{name: m.name, options: with(fiveOnGrid, m.options), node: node}
+				slow := mistake{name: m.name, options: fiveOnGrid.With(m.options), node: node}
 				r, _ := slow.run(t, "broadcast")
 				if r.Checked.Strict.Counts[checker.Flood] > 0 || r.Verdict == "" {
 					t.Errorf("%s: %+v", r.Verdict, r.Checked.Strict.Anomalies)
@@ -243,7 +245,7 @@ func TestEqualAddsAreNoForwardingLoop(t *testing.T) {
 		n.every(100*time.Millisecond, func() { n.tellPeers("beat", nil) })
 	}
 	for _, seed := range []uint64{47, 53, 99} { // with these, one delta is rare at first
-		o := Options{NodeCount: 2, Concurrency: "4n", Rate: 200, Seed: seed}
+		o := Flags{NodeCount: 2, Concurrency: "4n", Rate: 200, Seed: seed}
 		r, _ := mistake{node: relaying, options: o}.run(t, "pn-counter")
 		if r.Strict != checker.Valid {
 			t.Errorf("seed %d: %q", seed, r.Reasons)

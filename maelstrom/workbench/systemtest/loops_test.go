@@ -1,4 +1,4 @@
-package workbench
+package systemtest
 
 import (
 	"fmt"
@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/internal/check"
+	"maelraft/maelstrom/workbench/internal/store"
 )
 
 // ring returns a broadcast node that forwards messages around a ring of three. With echoes, it also
@@ -43,7 +45,7 @@ func TestForwardingLoopIsDetected(t *testing.T) {
 			(r.Checked.Strict.Counts[checker.Flood] > 0) != echoes {
 			t.Errorf("echoes %v: %s, %s, %v, %v", echoes, r.Official, r.Strict, r.Reasons, err)
 		}
-		h, _, err := readHistory(filepath.Join(r.Store, historyFile), CheckOptions{})
+		h, _, err := check.Read(filepath.Join(r.Store, store.HistoryFile))
 		if err != nil || fmt.Sprint(h.Talk()) != "map[n0:[n1] n1:[n2] n2:[n0]]" {
 			t.Errorf("links recorded in the history: %v, %v", h.Talk(), err)
 		}

@@ -1,4 +1,4 @@
-package workbench
+package systemtest
 
 import (
 	"flag"
@@ -14,6 +14,7 @@ import (
 	"maelraft/internal/short"
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/faults"
+	"maelraft/maelstrom/workbench/internal/series"
 )
 
 var luckSeeds = flag.Int("luck-seeds", 0, "run TestLuck with so many seeds, and print its table")
@@ -102,37 +103,29 @@ var luckRows = slices.Concat(
 )
 
 // testWithPartitions returns the options of that test of a challenge.
-func testWithPartitions(t *testing.T, challenge string, o Options, given ...string) Options {
+func testWithPartitions(t *testing.T, challenge string, o Request, given ...string) Request {
 	t.Helper()
-	chosen, err := findChallenges(challenge)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, test := range chosen[0].tests(o, given) {
-		if slices.Contains(test.faults(), faults.Partition) {
+	for _, test := range testsOf(t, challenge, o, given...) {
+		if test.Preview().Faults.Has(faults.Partition) {
+			test.Added.Answers, test.Added.Narrate = false, nil // it runs alone
 			return test
 		}
 	}
 	t.Fatalf("--challenge %s has no partitions", challenge)
-	return Options{}
+	return Request{}
 }
 
 // passes counts the valid runs with the seeds from 1 on.
-func (row luckRow) passes(t *testing.T, o Options, seeds int) (valid int) {
+func (row luckRow) passes(t *testing.T, o Request, seeds int) (valid int) {
 	for seed := range uint64(seeds) {
 		o.Seed = seed + 1
 		synctest.Test(t, func(t *testing.T) {
-			b, err := newBench(o, io.Discard)
-			if err != nil {
-				t.Fatal(err)
-			}
-			defer os.RemoveAll(b.dir)
-			b.useFunctions(launchSketch(row.node))
-			r, err := b.run(t.Context())
+			r, err := series.Test(onMachine(t.Context(), launchSketch(row.node)), o, io.Discard)
+			defer os.RemoveAll(r.Store)
 			if err != nil || r.Verdict == checker.Unknown {
 				t.Fatalf("seed %d: %v, %q", o.Seed, err, r.Reasons)
 			}
-			if r.Verdict == checker.Valid && accepted(r) {
+			if take(t, "1", o, replaying(r)).grades.Verdict() == checker.Valid { // it has no target
 				valid++
 			}
 		})
@@ -143,12 +136,11 @@ func (row luckRow) passes(t *testing.T, o Options, seeds int) (valid int) {
 // heavy lists the challenges whose runs take seconds of CPU time at their own rate.
 var heavy = []string{"2", "3d", "6b", "6c"}
 
-func (row luckRow) options(t *testing.T) Options {
+func (row luckRow) options(t *testing.T) Request {
 	o := testWithPartitions(t, row.challenge, toyOptions(t, 0))
 	switch {
 	case row.test == addedTest:
-		chosen, _ := findChallenges(row.challenge)
-		all := chosen[0].tests(toyOptions(t, 0), nil)
+		all := testsOf(t, row.challenge, toyOptions(t, 0))
 		return all[len(all)-1]
 	case row.test == endOfLoad:
 		o.TimeLimit = 2
@@ -177,7 +169,7 @@ func TestLuck(t *testing.T) {
 			if *luckSeeds == 0 {
 				return
 			}
-			o.caller.addsCut, o.caller.addsStaleness = false, false
+			o.Added.LastCut, o.Added.Staleness = false, false
 			without := ""
 			if row.least == 0 && row.test != addedTest {
 				without = fmt.Sprint(row.passes(t, o, seeds))

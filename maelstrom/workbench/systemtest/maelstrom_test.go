@@ -1,4 +1,4 @@
-package workbench
+package systemtest
 
 import (
 	"bufio"
@@ -11,22 +11,12 @@ import (
 	"maelraft/maelstrom/internal/base/printable"
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/history"
-	"maelraft/maelstrom/workbench/load"
+	"maelraft/maelstrom/workbench/internal/judge"
+	"maelraft/maelstrom/workbench/internal/series"
+	"maelraft/maelstrom/workbench/internal/shell"
 	"maelraft/maelstrom/workbench/process"
 	"maelraft/maelstrom/workbench/report"
-	"maelraft/maelstrom/workbench/workload"
 )
-
-func TestIsMaelstrom(t *testing.T) {
-	for path, want := range map[string]bool{
-		"maelstrom": true, "../tools/maelstrom": true, "Maelstrom.EXE": true,
-		"maelraft": false, "maelstrom/maelraft": false, "maelstrom-echo": false,
-	} {
-		if IsMaelstrom(path) != want {
-			t.Errorf("IsMaelstrom(%q) = %v", path, !want)
-		}
-	}
-}
 
 // The verdict is Maelstrom's, strict findings are warnings, and the output ends as Maelstrom's.
 func TestMaelstromVerdict(t *testing.T) {
@@ -56,19 +46,14 @@ func TestMaelstromVerdict(t *testing.T) {
 }
 
 // runOnTerminal returns what a terminal of 80x24 and jepsen.log get of a test.
-func runOnTerminal(t *testing.T, o Options, nodes process.Launcher) (text, log string) {
+func runOnTerminal(t *testing.T, o Request, nodes process.Launcher) (text, log string) {
 	synctest.Test(t, func(t *testing.T) {
 		terminal := &struct {
 			strings.Builder
 			printable.Screen
 		}{Screen: printable.Screen{Columns: 80, Rows: 24}}
-		b, err := newToyBench("none", o, terminal)
-		if err != nil {
-			t.Fatal(err)
-		}
-		b.launch = nodes
-		_, _ = b.run(t.Context()) // the output has the error
-		text, log = terminal.String(), readFile(t, b.dir, "jepsen.log")
+		r, _ := series.Test(onMachine(t.Context(), nodes), o, terminal) // the output has the error
+		text, log = terminal.String(), readFile(t, r.Store, "jepsen.log")
 	})
 	return text, log
 }
@@ -109,7 +94,7 @@ func TestMaelstromExplainsOnlyOnATerminal(t *testing.T) {
 		},
 	} {
 		o := maelstromOptions(t, c.flags)
-		o.caller.program, o.caller.linked = "./maelstrom", true
+		o.Added.Program = shell.Program{Name: "./maelstrom", Linked: true}
 		text, log := runOnTerminal(t, o, c.nodes)
 		_, answer, _ := strings.Cut(text, "\nResult: ")
 		for _, want := range append(c.says, "Repeat: ./maelstrom test ") {
@@ -165,28 +150,13 @@ func TestMaelstromRateZero(t *testing.T) {
 func TestMaelstromFinalReads(t *testing.T) {
 	t.Parallel()
 	o := maelstromOptions(t, "-w g-counter --node-count 2 --concurrency 3 --rate 0 --time-limit 1")
-	var b *bench
-	mustRun(t, "mute", o, func(running *bench) { b = running })
+	var e *judge.Evidence
+	mustRun(t, "mute", o, keeping(&e))
 	reads := map[string]int{}
-	for _, op := range inPhase(b.load.History().Ops, history.Final) {
+	for _, op := range inPhase(e.History.Ops, history.Final) {
 		reads[op.Node]++
 	}
 	if reads["n0"] != 2 || reads["n1"] != 1 {
 		t.Errorf("final reads by node: %v", reads)
-	}
-}
-
-// Transactions end with the load. Kafka and lin-kv are scheduled as in Maelstrom.
-func TestMaelstromFinalOperations(t *testing.T) {
-	for _, name := range []string{"txn-list-append", "txn-rw-register", "kafka", "lin-kv"} {
-		o := maelstromOptions(t, "--node-count 1 --concurrency 2 --time-limit 1 --seed 7 -w "+name)
-		var w workload.Workload
-		mustRun(t, "mute", o, func(b *bench) { w = b.loadWorkload() })
-		_, scripted := w.(load.Scripted)
-		_, shared := w.(load.Shared)
-		hasFinals := len(w.Final()) > 0
-		if hasFinals != (name == "kafka") || scripted != hasFinals || shared != (name == "lin-kv") {
-			t.Errorf("%s: finals %v, scripted %v, shared %v", name, hasFinals, scripted, shared)
-		}
 	}
 }

@@ -1,4 +1,4 @@
-package workbench
+package systemtest
 
 import (
 	"encoding/json"
@@ -13,10 +13,12 @@ import (
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/faults"
 	"maelraft/maelstrom/workbench/history"
+	"maelraft/maelstrom/workbench/internal/options"
+	"maelraft/maelstrom/workbench/internal/store"
 	"maelraft/maelstrom/workbench/protocol"
 )
 
-func memberOptions(t *testing.T, seed uint64) Options {
+func memberOptions(t *testing.T, seed uint64) Request {
 	t.Helper()
 	o := toyOptions(t, 40)
 	o.NodeCount, o.Nemesis, o.NemesisInterval, o.Rate, o.Seed = 7, faults.Members, 0.3, 25, seed
@@ -91,19 +93,19 @@ func checkMembership(t *testing.T, r Result, calm bool) {
 			t.Errorf("%d of %d could be served, %d were", f.Servable, f.Operations.Total, f.ServableServed)
 		}
 	}
-	lines := readFile(t, r.Store, historyFile)
+	lines := readFile(t, r.Store, store.HistoryFile)
 	if n := strings.Count(lines, `"start-membership"`); n != m.Asked ||
 		strings.Count(lines, `"stop-membership"`) != n {
 		t.Errorf("%d changes are in the history, not %d", n, m.Asked)
 	}
 }
 
-// A program without the admin protocol is rejected with an OptionError before the load starts.
+// A program without the admin protocol is rejected with an options.Error before the load starts.
 func TestNoAdminProtocol(t *testing.T) {
 	t.Parallel()
 	for defect, says := range map[string]string{"no-admin": `"code":10`, "mute": "nothing within 5s", "no-init": "I refuse"} {
 		r, _, err := run(t, defect, memberOptions(t, 1))
-		bad := (*OptionError)(nil)
+		bad := (*options.Error)(nil)
 		if errors.As(err, &bad) == (defect == "no-init") || !strings.Contains(err.Error(), says) {
 			t.Errorf("%s: %v", defect, err)
 		}
@@ -120,7 +122,7 @@ func TestMembershipChangesDependOnSeed(t *testing.T) {
 		o := memberOptions(t, seed)
 		o.TimeLimit, o.Rate = 5, 5
 		r, _ := mustRun(t, "none", o)
-		lines := readFile(t, r.Store, historyFile)
+		lines := readFile(t, r.Store, store.HistoryFile)
 		var out []string
 		for line := range strings.Lines(lines) {
 			var e history.Event

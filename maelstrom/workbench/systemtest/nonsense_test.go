@@ -1,21 +1,24 @@
-package workbench
+package systemtest
 
 import (
-	"context"
 	"encoding/json"
 	"fmt"
 	"io"
 	"os"
+	"os/exec"
 	"slices"
 	"strings"
 	"testing"
 
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/history"
-	"maelraft/maelstrom/workbench/internal/campaign"
+	"maelraft/maelstrom/workbench/internal/check"
 	"maelraft/maelstrom/workbench/internal/course"
 	"maelraft/maelstrom/workbench/internal/diagnosis"
+	"maelraft/maelstrom/workbench/internal/judge"
+	"maelraft/maelstrom/workbench/internal/options"
 	"maelraft/maelstrom/workbench/internal/resultfile"
+	"maelraft/maelstrom/workbench/internal/series"
 	"maelraft/maelstrom/workbench/internal/subject"
 	"maelraft/maelstrom/workbench/internal/transcript"
 	"maelraft/maelstrom/workbench/internal/virtual"
@@ -94,15 +97,15 @@ func (e rewordedError) Error() string { return e.text }
 func (e rewordedError) Unwrap() error { return e.error }
 
 // result returns a copy of a test's result that has been concluded and explained anew.
-func (reword rewording) result(r Result, b *bench) Result {
+func (reword rewording) result(r Result, e *judge.Evidence) Result {
 	r.Checked.Official = reword.reading(r.Checked.Official)
 	r.Checked.Strict = reword.reading(r.Checked.Strict)
 	reword.replace(&r.Busy, &r.Checked.Summary)
 	if r.Raft != nil {
 		r.Raft = reword.raft(*r.Raft)
 	}
-	if r.failure != nil {
-		r.failure = rewordedError{r.failure, reword(r.failure.Error())}
+	if r.Failure != nil {
+		r.Failure = rewordedError{r.Failure, reword(r.Failure.Error())}
 	}
 	r.Scenarios = slices.Clone(r.Scenarios)
 	for i := range r.Scenarios {
@@ -115,16 +118,16 @@ func (reword rewording) result(r Result, b *bench) Result {
 		reword.replace(&reworded.Why)
 		r.Violations[i], copies[v] = &reworded, &reworded
 	}
-	var j judgment
+	var causes report.Causes
 	for _, c := range r.Causes {
 		if v := c.Subject.Violation; v != nil {
 			c.Subject = subject.OfViolation(copies[v])
 		}
 		reword.replace(&c.Text)
-		j.record(c)
+		causes = append(causes, c)
 	}
-	r.Conclude(j.causes)
-	diagnosis.Explain(&r.Result, b.toExplain(b.load.History(), r.failure))
+	r.Conclude(judge.Merge(causes...))
+	e.Explain(&r.Result, r.Failure)
 	return r
 }
 
@@ -132,7 +135,7 @@ func (reword rewording) result(r Result, b *bench) Result {
 func (reword rewording) store(t *testing.T, dir string) string {
 	t.Helper()
 	var file map[string]any
-	decoder := json.NewDecoder(strings.NewReader(readFile(t, dir, resultsFile)))
+	decoder := json.NewDecoder(strings.NewReader(readFile(t, dir, resultfile.Name)))
 	decoder.UseNumber()
 	if err := decoder.Decode(&file); err != nil {
 		t.Fatal(err)
@@ -155,7 +158,7 @@ func (reword rewording) store(t *testing.T, dir string) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	writeFile(t, copied, resultsFile, string(text))
+	writeFile(t, copied, resultfile.Name, string(text))
 	return copied
 }
 
@@ -183,62 +186,69 @@ func (d *decisions) addAnswer(label string, a report.Answer) {
 	d.addFinding(label, a.Finding)
 }
 
-func (d *decisions) addTest(r Result) {
-	d.add("verdicts", r.Verdict, r.Official, r.Strict, r.gradedVerdict(), r.leniencyNote())
+func (d *decisions) addTest(t *testing.T, r Result) {
+	graded := judge.GradedVerdict(r.Official, r.Causes)
+	d.add("verdicts", r.Verdict, r.Official, r.Strict, graded, r.LeniencyNote())
 	d.addCauses("cause", r.Causes)
 	for _, f := range r.Findings {
 		d.addFinding("finding", f)
 	}
-	d.addAnswer("answer", r.answer())
-	d.add("notes", len(r.answer().Notes))
-	for _, f := range gradeTest(r).Findings {
+	d.addAnswer("answer", r.Answer())
+	d.add("notes", len(r.Answer().Notes))
+	for _, f := range gradeOf(t, r).Findings {
 		d.add("--json", f.Kind, f.Name, f.At)
 	}
 }
 
-func (d *decisions) addGrades(r Result) {
-	s := score{results: []Result{r}}
-	d.add("challenge", s.verdict(), s.passed(), s.headline())
-	d.addAnswer("challenge", s.answer())
+func (d *decisions) addGrades(t *testing.T, r Result) {
+	o := toyOptions(t, 1)
+	o.Bin, _ = exec.LookPath("true") // it does not opt in to the search
+	r.Store = t.TempDir()            // a series stores there what was missed
+	for _, name := range []string{"1", "raft-safety"} {
+		x := take(t, name, o, replaying(r))
+		headline, _, _ := strings.Cut(strings.TrimSpace(x.text), "\n")
+		d.add(name, x.grades.Verdict(), x.grades[0].Passed, headline, x.err)
+		d.addAnswer(name, x.grades[0].Answer)
+	}
 	stage := course.Find("raft-safety")[0]
 	for _, test := range stage.Tests() {
-		checks := stage.Check(test, r.Result, r.failure)
-		g := gradeOfStage(stage, checks, s.results, nil)
-		g.addHints(stage, s.results)
-		d.add("stage", g.verdict, g.Passed, checks.Blocks(), checks.NeedsSearch(), g.Hints)
+		checks := stage.Check(test, r.Result, r.Failure)
+		d.add("stage", checks.Blocks(), checks.NeedsSearch(), stage.Hints(checks, r.Result))
 		for _, c := range checks {
 			d.add("stage's check", c.Name, c.Passed)
 		}
-		d.addAnswer("stage", challengeRunner{}.stageAnswer(g, s.results))
 	}
 }
 
 // addCampaign adds the answer of a campaign whose seeds have the given results.
 func (d *decisions) addCampaign(t *testing.T, all ...Result) {
 	t.Helper()
-	x := &campaignRunner{
-		tests: map[uint64]testGrade{}, answers: map[uint64]report.Answer{},
-		run: func(_ context.Context, o Options, _ io.Writer) (Result, error) {
-			return all[o.Seed-1], nil
-		},
+	job := series.Job{
+		Request: toyOptions(t, 1), Seeds: fmt.Sprint("1..", len(all)), Parallel: 1,
+		Runner: replaying(all...),
 	}
-	s, err := campaign.Campaign{
-		Seeds: campaign.Seeds{First: 1, Last: uint64(len(all))}, Parallel: 1, Test: x.test,
-		Progress: io.Discard,
-	}.Run(t.Context())
+	grades, err := job.Run(t.Context(), io.Discard)
 	if err != nil {
 		t.Fatal(err)
 	}
-	d.add("campaign", s.Verdict(), firstLeniency(s.Outcomes))
-	d.addAnswer("campaign", x.answer(s, ""))
+	d.add("campaign", grades.Verdict(), len(grades[0].Answer.Notes))
+	for _, note := range grades[0].Answer.Notes {
+		d.add("campaign's leniency", strings.Contains(note, saysLenient))
+	}
+	d.addAnswer("campaign", grades[0].Answer)
 }
 
 func (d *decisions) addCheck(t *testing.T, dir string, raft bool) {
 	t.Helper()
-	r, _ := mustCheck(t, CheckOptions{Raft: raft}, dir)
-	d.add("check", r.Verdict, r.Official, r.Strict, len(r.answer().Notes))
-	d.addCauses("check", r.Histories[0].Causes)
-	d.addAnswer("check", r.answer())
+	source, err := check.Find(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	r, err := source.Check(t.Context(), check.Options{Raft: raft})
+	notes := r.Causes.Besides(r.Explained, r.Quirks)
+	d.add("check", err, r.Causes.Verdict(true), r.Causes.Verdict(false), len(notes))
+	d.addCauses("check", r.Found)
+	d.addFinding("check", r.Explained)
 }
 
 func wantSameDecisions(t *testing.T, decide func(rewording) decisions) {
@@ -255,59 +265,59 @@ func wantSameDecisions(t *testing.T, decide func(rewording) decisions) {
 
 func TestSentencesDecideNothing(t *testing.T) {
 	t.Parallel()
-	raft := func(bug, scenario string, nodes int) (Options, func(*bench)) {
+	raft := func(bug, scenario string, nodes int) (Request, func(*machine)) {
 		o := scenarioOptions(t, scenario, 1)
 		o.NodeCount = nodes
 		return o, using(launchPlainRaft(bug, plainTimeout, 1))
 	}
 	twoVotes, twoVoters := raft("two-votes-per-term", "split-vote", 5)
 	small, correct := raft("", "election,old-acknowledgement", 3)
-	sketched := func(node func(*sketch)) func(*bench) { return using(launchSketch(node)) }
-	toy := func(defect string) func(*bench) { return using(launchToy(defect)) }
-	of := func(workload string) Options {
-		return with(toyOptions(t, 2), Options{Workload: workload, Rate: 50, Latency: 10})
+	sketched := func(node func(*sketch)) func(*machine) { return using(launchSketch(node)) }
+	toy := func(defect string) func(*machine) { return using(launchToy(defect)) }
+	of := func(workload string) Request {
+		return toyOptions(t, 2).With(Flags{Workload: workload, Rate: 50, Latency: 10})
 	}
 	exclusivePolls := logging(func(l *logNode) { l.from = func(o int) int { return o + 1 } })
-	oneLog := with(of("kafka"), Options{NodeCount: 1, KeyCount: 2, Rate: 200})
-	long := with(of(linKV), Options{TimeLimit: 8})
+	oneLog := of("kafka").With(Flags{NodeCount: 1, KeyCount: 2, Rate: 200})
+	long := of(options.LinKV).With(Flags{TimeLimit: 8})
 	lossy := repeatingSet("messages")
 	refusesTopology := func(n *sketch) { n.on["topology"] = func(m letter) { n.fail(m, 10) } }
 	for name, c := range map[string]struct {
 		kind    subject.Kind // of one of its causes or findings
-		options Options
-		nodes   func(*bench)
+		options Request
+		nodes   func(*machine)
 		starved []int
 	}{
 		"lost elements":  {subject.History, of("broadcast"), sketched(lossy), nil},
 		"skipped offset": {subject.History, oneLog, sketched(exclusivePolls), nil},
-		"log line":       {subject.Protocol, of(linKV), toy("garbage"), nil},
-		"two replies":    {subject.Protocol, of(linKV), toy("double-reply"), nil},
+		"log line":       {subject.Protocol, of(options.LinKV), toy("garbage"), nil},
+		"two replies":    {subject.Protocol, of(options.LinKV), toy("double-reply"), nil},
 		"malformed poll": {subject.Protocol, of("kafka"), sketched(forgetfulLog(7)), nil},
 		"mute node":      {subject.Protocol, long, toy("mute"), nil},
-		"busy machine":   {subject.Busy, of(linKV), toy("mute"), []int{loadPhase}},
+		"busy machine":   {subject.Busy, of(options.LinKV), toy("mute"), []int{loadPhase}},
 		"leniency":       {subject.Leniency, of("echo"), sketched(readLWW), nil},
 		"crash":          {subject.Failure, of("broadcast"), sketched(crashingSet), nil},
 		"failed setup":   {subject.Failure, of("broadcast"), sketched(refusesTopology), nil},
-		"no success":     {subject.Test, of(linKV), sketched(refusesCAS), nil},
+		"no success":     {subject.Test, of(options.LinKV), sketched(refusesCAS), nil},
 		"broken rule":    {subject.Raft, twoVotes, twoVoters, nil},
 		"too few nodes":  {subject.Scenario, small, correct, nil},
-		"no scenario":    {subject.Scenario, with(small, Options{TimeLimit: 5}), toy("none"), nil},
+		"no scenario":    {subject.Scenario, small.With(Flags{TimeLimit: 5}), toy("none"), nil},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			var b *bench
+			var e *judge.Evidence
 			c.options.Store = t.TempDir()
 			r, _, _ := run(t, name, c.options, c.nodes, starveIn(c.starved...),
-				func(built *bench) { b = built }) // r describes any error
+				keeping(&e)) // r describes any error
 			wantKind(t, r, c.kind)
 			wantSameDecisions(t, func(reword rewording) (d decisions) {
 				reversed := r // so that the order of its causes has to be found again
 				reversed.Causes = slices.Clone(r.Causes)
 				slices.Reverse(reversed.Causes)
-				d.addTest(reword.result(reversed, b))
-				reworded := reword.result(r, b)
-				d.addTest(reworded)
-				d.addGrades(reworded)
+				d.addTest(t, reword.result(reversed, e))
+				reworded := reword.result(r, e)
+				d.addTest(t, reworded)
+				d.addGrades(t, reworded)
 				d.addCampaign(t, reworded, r)
 				d.addCheck(t, reword.store(t, r.Store), c.options.Raft)
 				return d
@@ -340,31 +350,19 @@ func wantKind(t *testing.T, r Result, kind subject.Kind) {
 func TestSentencesOfAStallDecideNothing(t *testing.T) {
 	t.Parallel()
 	wantSameDecisions(t, func(reword rewording) (d decisions) {
-		stalled := &virtualRun{cluster: &virtual.Cluster{}}
-		stalled.checked.Findings = []virtual.Finding{
+		stalled := virtual.Result{Findings: []virtual.Finding{
 			{Rule: virtual.RuleNoLeader, Text: reword("No node leads."), Advice: "Randomize."},
-		}
-		r := stalled.result(1, nil, []string{reword("a message is unreadable")})
+		}}
+		r := Result{Result: report.Result{Workload: options.LinKV}}
+		played := diagnosis.Run{History: &history.History{}, Virtual: &diagnosis.Virtual{}}
+		judge.Played(&r.Result, played, stalled, nil, []string{reword("a message is unreadable")})
 		wantKind(t, r, subject.Stall)
 		if r.FirstFinding().Advice != "Randomize." {
 			t.Errorf("the stall has lost its advice: %+v", r.Findings)
 		}
-		d.addTest(r)
+		d.addTest(t, r)
 		return d
 	})
-}
-
-func TestReleasedCountJoinsItsRewordedCause(t *testing.T) {
-	t.Parallel()
-	var j judgment
-	j.add(subject.Subject{Kind: subject.History, Name: "lost", Count: 4}, checker.Invalid, "xyzzy")
-	j.addStoredRun(&storedRun{Run: resultfile.Run{
-		Official: checker.Invalid, Strict: checker.Invalid,
-		Reasons: []string{"lost (4)", "lost (5)"},
-	}}, &history.History{}, false)
-	if got := j.causes.Reasons(false); !slices.Equal(got, []string{"xyzzy", "lost (5)"}) {
-		t.Errorf("got %q", got)
-	}
 }
 
 // A scenario that lacks more than nodes must not pass its stage for the size of the cluster.

@@ -1,4 +1,4 @@
-package workbench
+package systemtest
 
 import (
 	"path/filepath"
@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/internal/resultfile"
+	"maelraft/maelstrom/workbench/internal/store"
 )
 
 // nilSet is a node of broadcast or g-set that tells no peer, and has null for an empty set.
@@ -30,12 +32,12 @@ func TestNullListIsANote(t *testing.T) {
 	t.Parallel()
 	for workload, field := range map[string]string{"broadcast": "messages", "g-set": "value"} {
 		for _, quirks := range []bool{false, true} {
-			o := Options{NodeCount: 1, Seed: 3, MaelstromQuirks: quirks}
+			o := Flags{NodeCount: 1, Seed: 3, MaelstromQuirks: quirks}
 			r, text := mistake{node: nilSet(field), options: o}.run(t, workload)
 			if r.Strict != checker.Valid || r.Official != checker.Valid || r.NullLists == 0 {
 				t.Errorf("%s, quirks %t: %d nulls: %q", workload, quirks, r.NullLists, r.Reasons)
 			}
-			ofHistory := outputOfCheck(t, filepath.Join(r.Store, historyFile))
+			ofHistory := outputOfCheck(t, filepath.Join(r.Store, store.HistoryFile))
 			for _, text := range []string{text, outputOfCheck(t, r.Store), ofHistory} {
 				wantInAnswer(t, text, "VALID", nullNote)
 			}
@@ -45,7 +47,7 @@ func TestNullListIsANote(t *testing.T) {
 
 func TestNullListHidesNoLoss(t *testing.T) {
 	t.Parallel()
-	r, text := mistake{node: nilSet("messages"), options: Options{NodeCount: 5}}.run(t, "broadcast")
+	r, text := mistake{node: nilSet("messages"), options: Flags{NodeCount: 5}}.run(t, "broadcast")
 	wantInAnswer(t, text, "INVALID", "lost-element")
 	if r.NullLists == 0 || r.ViolationCount > 0 {
 		t.Errorf("%d nulls, and the violations %v", r.NullLists, r.Violations)
@@ -66,8 +68,8 @@ func TestOnlyANullObjectIsAViolation(t *testing.T) {
 
 func TestStoredNullListIsANote(t *testing.T) {
 	t.Parallel()
-	dir := copyRun(t, "88b39656", "null-list")
-	if !strings.Contains(readFile(t, dir, resultsFile), `"verdict": "invalid"`) {
+	const dir = "../testdata/runs/88b39656/null-list"
+	if !strings.Contains(readFile(t, dir, resultfile.Name), `"verdict": "invalid"`) {
 		t.Fatal("the stored run has not failed")
 	}
 	wantInAnswer(t, outputOfCheck(t, dir), "VALID", nullNote)

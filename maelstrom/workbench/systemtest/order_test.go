@@ -1,9 +1,7 @@
-package workbench
+package systemtest
 
 import (
-	"context"
 	"encoding/json"
-	"io"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -11,7 +9,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/internal/resultfile"
+	"maelraft/maelstrom/workbench/internal/store"
 	"maelraft/maelstrom/workbench/report"
 )
 
@@ -38,48 +37,18 @@ func forgetfulLog(polled any) func(*sketch) {
 	}
 }
 
-// wantInAnswer requires that the answer that ends an output has the parts, in this order.
-func wantInAnswer(t *testing.T, text string, parts ...string) {
-	t.Helper()
-	_, answer, _ := strings.Cut(text, "Result: ")
-	rest, found := answer, false
-	for _, part := range parts {
-		if _, rest, found = strings.Cut(rest, part); !found {
-			t.Errorf("the answer lacks %q:\n%s", part, answer)
-			return
-		}
-	}
-}
-
-func outputOfCheck(t *testing.T, files ...string) string {
-	t.Helper()
-	out := &strings.Builder{}
-	if _, err := Check(t.Context(), CheckOptions{Files: files}, out); err != nil {
-		t.Fatal(err)
-	}
-	return out.String()
-}
-
 // sketchCampaign returns the output of a campaign of two seeds, each with its own node.
-func sketchCampaign(t *testing.T, workload string, nodes ...func(*sketch)) string {
+func sketchCampaign(t *testing.T, workload string, first, second func(*sketch)) (text string) {
 	t.Helper()
-	o := with(toyOptions(t, 2), Options{Workload: workload, Rate: 50})
-	out := &strings.Builder{}
+	o := toyOptions(t, 2).With(Flags{Workload: workload, Rate: 50})
 	synctest.Test(t, func(t *testing.T) {
-		_, err := TestCommand{Seeds: "1..2", Parallel: 1, Options: o}.runCampaign(t.Context(),
-			func(ctx context.Context, o Options, w io.Writer) (Result, error) {
-				b, err := newToyBench("none", o, w)
-				if err != nil {
-					return Result{}, err
-				}
-				using(launchSketch(nodes[o.Seed-1]))(b)
-				return b.run(ctx)
-			}, out)
+		var err error
+		_, text, err = runCampaign(t.Context(), o, 1, launchSketch(first), launchSketch(second))
 		if err != nil {
 			t.Error(err)
 		}
 	})
-	return out.String()
+	return text
 }
 
 func TestWorstFindingComesFirst(t *testing.T) {
@@ -110,10 +79,11 @@ func TestWorstFindingComesFirst(t *testing.T) {
 		{"broadcast", crashingSet, "status 3", "it answers request"},
 	} {
 		t.Run(c.workload+"/"+c.first, func(t *testing.T) {
-			r, text := mistake{node: c.node, options: Options{NodeCount: 5}}.run(t, c.workload)
+			r, text := mistake{node: c.node, options: Flags{NodeCount: 5}}.run(t, c.workload)
 			outputs := []string{text, outputOfCheck(t, r.Store)}
-			if r.failure == nil && r.Violations[0].Line == "" { // a history records neither
-				outputs = append(outputs, outputOfCheck(t, filepath.Join(r.Store, historyFile)))
+			if r.Failure == nil && r.Violations[0].Line == "" { // a history records neither
+				outputs = append(outputs,
+					outputOfCheck(t, filepath.Join(r.Store, store.HistoryFile)))
 			}
 			for _, text := range outputs {
 				wantInAnswer(t, text, "INVALID", c.first, "Only the strict rules reject: "+c.lesser)
@@ -123,10 +93,10 @@ func TestWorstFindingComesFirst(t *testing.T) {
 				Reasons  []string
 				Causes   report.Causes
 			}
-			if err := json.Unmarshal([]byte(readFile(t, r.Store, resultsFile)), &stored); err != nil {
+			if err := json.Unmarshal([]byte(readFile(t, r.Store, resultfile.Name)), &stored); err != nil {
 				t.Fatal(err)
 			}
-			if got := gradeTest(r).Findings[0].Name; r.Findings[0].Anomaly != nil && got != c.first {
+			if got := gradeOf(t, r).Findings[0].Name; r.Findings[0].Anomaly != nil && got != c.first {
 				t.Errorf("--json starts with %s", got)
 			}
 			_, page, _ := strings.Cut(readFile(t, r.Store, report.PageFile), `<p class="meaning">`)
@@ -150,7 +120,7 @@ func TestMalformedReplyIsQuotedWithItsOperation(t *testing.T) {
 		n.on["add"] = func(m letter) { n.ok(m, nil) }
 		n.on["txn"] = func(m letter) { n.ok(m, fields{"txn": nil}) }
 	}
-	for _, o := range []Options{
+	for _, o := range []Flags{
 		{Workload: "kafka"},
 		{Workload: "txn-rw-register"},
 		{Workload: "g-counter", MaelstromQuirks: true},
@@ -176,20 +146,11 @@ func TestSeriesShowsItsWorstFinding(t *testing.T) {
 	wantInAnswer(t, sketchCampaign(t, "echo", wrong, exits),
 		"INVALID with seed 1", "crashed with seed 2", "status 3")
 
-	var stores []string
-	var stages []stageGrade
-	for _, node := range []func(*sketch){twice, wrong} {
-		r, _ := mistake{node: node}.run(t, "echo")
-		answer := score{results: []Result{r}}.answer()
-		stores = append(stores, r.Store)
-		stages = append(stages, stageGrade{verdict: checker.Invalid, answer: answer})
-	}
-	wantInAnswer(t, outputOfCheck(t, stores...), "different-echo")
-	out := &strings.Builder{}
-	if err := (challengeRunner{}).conclude(out, allChallenges, stages, ""); err != nil {
-		t.Fatal(err)
-	}
-	wantInAnswer(t, out.String(), "different-echo")
+	lesser, _ := mistake{node: twice}.run(t, "echo")
+	worse, _ := mistake{node: wrong}.run(t, "echo")
+	wantInAnswer(t, outputOfCheck(t, lesser.Store, worse.Store), "different-echo")
+	x := take(t, "all", toyOptions(t, 1), replaying(lesser, worse))
+	wantInAnswer(t, x.text, "in --challenge 2", "different-echo")
 }
 
 // Polls and final reads are different functions, but send the same request.

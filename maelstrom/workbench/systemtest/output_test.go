@@ -1,4 +1,4 @@
-package workbench
+package systemtest
 
 import (
 	"regexp"
@@ -9,6 +9,7 @@ import (
 	"maelraft/maelstrom/internal/base/printable"
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/faults"
+	"maelraft/maelstrom/workbench/internal/options"
 	"maelraft/maelstrom/workbench/report"
 )
 
@@ -30,13 +31,13 @@ func TestOutputDependsOnWorkload(t *testing.T) {
 	const leaders, codes = "known leader", "20 or 22"
 	const waits = "waiting 10s for nodes to converge"
 	for workload, words := range map[string]map[string]bool{
-		linKV:       {leaders: true, codes: true, waits: false},
-		"g-counter": {leaders: false, codes: false, waits: true},
+		options.LinKV: {leaders: true, codes: true, waits: false},
+		"g-counter":   {leaders: false, codes: false, waits: true},
 	} {
 		o := toyOptions(t, 1)
 		o.Workload, o.Nemesis, o.NemesisInterval = workload, faults.Partition, 0.2
 		r, text, err := run(t, "none", o)
-		if err != nil || workload == linKV && r.Strict != checker.Valid {
+		if err != nil || workload == options.LinKV && r.Strict != checker.Valid {
 			t.Fatalf("%v %v", r.Strict, err)
 		}
 		for words, wanted := range words {
@@ -61,10 +62,10 @@ func TestShortScreenKeepsTheWrongOperation(t *testing.T) {
 		}
 	}
 	for workload, operation := range map[string]*regexp.Regexp{
-		linKV:             regexp.MustCompile(`\d s to .* process .*`),
+		options.LinKV:     regexp.MustCompile(`\d s to .* process .*`),
 		"txn-list-append": regexp.MustCompile(`T\d is \[`),
 	} {
-		r, _ := mistake{node: forgetful, options: Options{NodeCount: 1}}.run(t, workload)
+		r, _ := mistake{node: forgetful, options: Flags{NodeCount: 1}}.run(t, workload)
 		isAnomaly := func(f report.Finding) bool { return f.Anomaly != nil }
 		r.Findings = r.Findings[max(slices.IndexFunc(r.Findings, isAnomaly), 0):]
 		f := r.FirstFinding()
@@ -81,26 +82,10 @@ func TestShortScreenKeepsTheWrongOperation(t *testing.T) {
 				strings.Builder
 				printable.Screen
 			}{Screen: printable.Screen{Columns: 80, Rows: rows + 1}}
-			report.NewPrinter(out, false).Answer(r.answer())
+			report.NewPrinter(out, false).Answer(r.Answer())
 			if text := out.String(); operation.MatchString(text) && !strings.Contains(text, wrong) {
 				t.Errorf("%d rows lack %q:\n%s", rows+1, wrong, text)
 			}
 		}
-	}
-}
-
-// --quiet omits the settings, so a failure must name its seed.
-func TestFailedSeeds(t *testing.T) {
-	t.Parallel()
-	var results []Result
-	for seed, verdict := range []checker.Verdict{checker.Valid, checker.Invalid} {
-		r := Result{command: "maelraft test"}
-		r.Seed, r.Verdict, r.Store = uint64(40+seed), verdict, "store"
-		results = append(results, r)
-	}
-	var text strings.Builder
-	writeFailedSeeds(&text, []stageGrade{plainGrade("echo", results[:1], nil), plainGrade("echo", results, nil)})
-	if want := "echo did not pass with seed 41. Repeat: maelraft test\n"; text.String() != want {
-		t.Errorf("got %q, want %q", text.String(), want)
 	}
 }

@@ -1,4 +1,4 @@
-package workbench
+package systemtest
 
 import (
 	"bytes"
@@ -8,6 +8,7 @@ import (
 
 	"maelraft/internal/short"
 	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/internal/series"
 	"maelraft/maelstrom/workbench/report"
 	"maelraft/scripts/python"
 )
@@ -25,14 +26,14 @@ func TestGradePythonRaft(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			o := toyOptions(t, 120) // the run ends with its scenarios, after a few seconds
-			o.Bin, o.DataFlag = filepath.Join("testdata", "raft", "raft.py"), "--data-dir"
+			o.Bin, o.DataFlag = filepath.Join("..", "testdata", "raft", "raft.py"), "--data-dir"
 			o.Raft, o.Scenario = true, c.scenarios
 			want := checker.Valid
 			if c.rule != "" {
 				o.NodeArgs, want = []string{"--bug", c.name}, checker.Invalid
 			}
 			out := &bytes.Buffer{}
-			r, err := Run(t.Context(), o, out)
+			r, err := series.Test(t.Context(), o, out)
 			if err != nil || r.Verdict != want || r.Raft == nil {
 				t.Fatalf("verdict %v, want %v: %v\n%s", r.Verdict, want, err, out)
 			}

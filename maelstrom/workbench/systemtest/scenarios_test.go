@@ -1,4 +1,4 @@
-package workbench
+package systemtest
 
 import (
 	"flag"
@@ -21,14 +21,13 @@ const (
 	plainTimeout      = 150 * time.Millisecond
 )
 
-func scenarioOptions(t *testing.T, list string, seed uint64) Options {
+func scenarioOptions(t *testing.T, list string, seed uint64) Request {
 	o := toyOptions(t, 0)
 	o.Scenario, o.DataFlag, o.Seed, o.Raft = list, "--data-dir", seed, true
-	o.useScenarioDefaults(nil)
-	return o
+	return o.WithDefaults(nil)
 }
 
-func runScenarios(t *testing.T, o Options, nodes process.Launcher) Result {
+func runScenarios(t *testing.T, o Request, nodes process.Launcher) Result {
 	t.Helper()
 	r, _ := mustRun(t, "scenarios", o, using(nodes))
 	return r
@@ -180,17 +179,17 @@ func TestScenariosEndAtTheTimeLimit(t *testing.T) {
 }
 
 func TestScenarioOptionsAreValidated(t *testing.T) {
-	for want, change := range map[string]func(*Options){
-		`"figure-9" is unknown`:   func(o *Options) { o.Scenario = "election,figure-9" },
-		"election is named twice": func(o *Options) { o.Scenario = "election,election" },
-		"--workload lin-kv":       func(o *Options) { o.Workload = "echo" },
-		"--nemesis cannot":        func(o *Options) { o.Nemesis = "kill" },
-		"at least 3 nodes":        func(o *Options) { o.NodeCount = 2 },
-		"--cluster":               func(o *Options) { o.Bin, o.Cluster = "", []string{"a", "b", "c"} },
+	for want, change := range map[string]func(*Request){
+		`"figure-9" is unknown`:   func(o *Request) { o.Scenario = "election,figure-9" },
+		"election is named twice": func(o *Request) { o.Scenario = "election,election" },
+		"--workload lin-kv":       func(o *Request) { o.Workload = "echo" },
+		"--nemesis cannot":        func(o *Request) { o.Nemesis = "kill" },
+		"at least 3 nodes":        func(o *Request) { o.NodeCount = 2 },
+		"--cluster":               func(o *Request) { o.Bin, o.Cluster = "", []string{"a", "b", "c"} },
 	} {
 		o := scenarioOptions(t, "all", 1)
 		change(&o)
-		if err := o.validateScenario(); err == nil || !strings.Contains(err.Error(), want) {
+		if err := o.Validate(); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}
 	}

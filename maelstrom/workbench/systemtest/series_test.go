@@ -1,7 +1,6 @@
-package workbench
+package systemtest
 
 import (
-	"context"
 	"io"
 	"os"
 	"path/filepath"
@@ -11,31 +10,36 @@ import (
 	"testing"
 
 	"maelraft/internal/short"
+	"maelraft/maelstrom/workbench"
 	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/internal/options"
+	"maelraft/maelstrom/workbench/internal/resultfile"
+	"maelraft/maelstrom/workbench/internal/series"
+	"maelraft/maelstrom/workbench/internal/store"
 	"maelraft/maelstrom/workbench/process"
-	"maelraft/maelstrom/workbench/report"
 )
 
 // This file tests series through the command line of maelraft test, in virtual time.
 
 // wantLatest checks that store/latest is a test of the series, and that maelraft check rejects it.
-func (typed typedTest) wantLatest(t *testing.T, want testGrade) {
+func (typed typedTest) wantLatest(t *testing.T, want series.TestGrade) {
 	t.Helper()
-	latest := filepath.Join(typed.store, latestLink)
+	latest := filepath.Join(typed.store, store.LatestLink)
 	if target, err := os.Readlink(latest); filepath.Join(typed.store, target) != want.Store {
 		t.Errorf("latest is %s, want %s: %v", target, want.Store, err)
 	}
-	r, err := Check(t.Context(), CheckOptions{Files: []string{latest}}, io.Discard)
+	r, err := workbench.Check(t.Context(),
+		workbench.CheckOptions{Files: []string{latest}}, io.Discard)
 	if r.Verdict != checker.Invalid {
 		t.Errorf("check says %q: %v", r.Verdict, err)
 	}
 }
 
 // wantSeed checks the seed that --quiet prints for a failed series.
-func (typed typedTest) wantSeed(t *testing.T, want testGrade) {
+func (typed typedTest) wantSeed(t *testing.T, want series.TestGrade) {
 	t.Helper()
 	var text strings.Builder
-	if writeFailedSeeds(&text, typed.stages); !strings.Contains(text.String(), want.Command+"\n") {
+	if typed.stages.WriteFailedSeeds(&text); !strings.Contains(text.String(), want.Command+"\n") {
 		t.Errorf("got %q, want %q", &text, want.Command)
 	}
 }
@@ -46,7 +50,7 @@ func TestLatestIsTheFailedTestOfAChallenge(t *testing.T) {
 	const flags = "--challenge 6c --time-limit 1 --rate 50 --seed 1"
 	typed := typeTest(t, flags, launchSketch(stampedWrites))
 	tests := typed.stages[0].Tests
-	if len(tests) != 2 || tests[1].failed() {
+	if len(tests) != 2 || tests[1].Verdict != checker.Valid {
 		t.Fatalf("the tests are %+v", tests)
 	}
 	typed.wantLatest(t, tests[0])
@@ -62,7 +66,9 @@ func TestLatestIsTheFailedTestOfAllChallenges(t *testing.T) {
 	})
 	const flags = "--challenge all --time-limit 1 --rate 10 --node-count 2 --seed 1 --quiet"
 	typed := typeTest(t, flags, nodes)
-	failed := slices.DeleteFunc(typed.stages, func(g stageGrade) bool { return !g.failed() })
+	failed := slices.DeleteFunc(typed.stages, func(g series.Stage) bool {
+		return g.Answer.Verdict == checker.Valid
+	})
 	if len(failed) != 1 || failed[0].Name != "4" {
 		t.Fatalf("these have failed: %+v", failed)
 	}
@@ -95,7 +101,7 @@ func TestLatestIsTheFailedTestOfTheCourse(t *testing.T) {
 	wrong := launchPlainRaft("heartbeat-clears-vote", plainTimeout, 1)
 	right := launchPlainRaft("", plainTimeout, 1)
 	nodes := func(id string, args []string) (*process.Running, error) {
-		if started.Add(1) <= scenarioNodes {
+		if started.Add(1) <= options.ScenarioNodes {
 			return wrong(id, args)
 		}
 		return right(id, args)
@@ -111,28 +117,12 @@ func TestLatestIsTheFailedTestOfTheCourse(t *testing.T) {
 func TestLatestShowsAFailedStageWhoseTestIsValid(t *testing.T) {
 	t.Parallel()
 	o := toyOptions(t, 1)
-	x := challengeRunner{o, nil, func(context.Context, Options, io.Writer) (Result, error) {
-		r, _ := mustRun(t, "none", o)
-		return r, nil
-	}}
-	stages, err := x.grade(t.Context(), "raft-election", io.Discard)
-	if err != nil || stages[0].Tests[0].failed() {
-		t.Fatalf("%+v, %v", stages, err)
+	valid, _ := mustRun(t, "none", o)
+	x := take(t, "raft-election", o, replaying(valid))
+	if x.err != nil || x.grades[0].Tests[0].Verdict != checker.Valid {
+		t.Fatalf("%+v, %v", x.grades, x.err)
 	}
-	typedTest{store: o.Store}.wantLatest(t, stages[0].Tests[0])
-}
-
-func TestAnswerOfAChallengeIsItsWorstTest(t *testing.T) {
-	t.Parallel()
-	var s score
-	for _, strict := range []checker.Verdict{checker.Unknown, checker.Invalid, checker.Valid} {
-		var r Result
-		r.Conclude(report.CausesOf([]string{"a reason"}, checker.Valid, strict))
-		s.results = append(s.results, r)
-	}
-	if got := s.decisive().Verdict; got != checker.Invalid {
-		t.Errorf("the answer is about the test that is %s", got)
-	}
+	typedTest{store: o.Store}.wantLatest(t, x.grades[0].Tests[0])
 }
 
 // Each flag is below the value of the challenge's first test, and above that of the added one.
@@ -142,7 +132,7 @@ func TestFlagsMakeTheAddedTestNoHeavier(t *testing.T) {
 	const flags = "--rate 260 --time-limit 5.5"
 	typed := typeTest(t, "--challenge 6c --seed 1 "+flags, launchSketch(orderedRegisters))
 	added := typed.stages[0].Tests[1]
-	results := readFile(t, added.Store, resultsFile)
+	results := readFile(t, added.Store, resultfile.Name)
 	for _, want := range []string{`"Rate": 250,`, `"TimeLimit": 5,`} {
 		if !strings.Contains(results, want) {
 			t.Errorf("the added test lacks the option %s", want)
@@ -150,27 +140,6 @@ func TestFlagsMakeTheAddedTestNoHeavier(t *testing.T) {
 	}
 	if !strings.Contains(added.Command, flags) {
 		t.Errorf("it is repeated by %s", added.Command)
-	}
-}
-
-func TestFlagsCanMakeTheAddedTestLighter(t *testing.T) {
-	t.Parallel()
-	flags := []string{"--rate", "--time-limit", "--max-writes-per-key"}
-	for _, c := range challenges {
-		if c.dirtyWrites == nil {
-			continue
-		}
-		for typed, want := range map[[3]float64][3]float64{
-			{100, 2, 8}: {100, 2, 8}, {500, 10, 2}: {250, 5, 4}, {100, 30, 4}: {100, 5, 4},
-		} {
-			o := DefaultOptions()
-			o.Rate, o.TimeLimit, o.MaxWritesPerKey = typed[0], typed[1], int(typed[2])
-			all := c.tests(o, flags)
-			o = all[len(all)-1]
-			if got := [3]float64{o.Rate, o.TimeLimit, float64(o.MaxWritesPerKey)}; got != want {
-				t.Errorf("%s with %v: the added test has %v, want %v", c.name, typed, got, want)
-			}
-		}
 	}
 }
 
@@ -199,7 +168,7 @@ func TestChallengeSaysWhenItsStalenessIsTheCause(t *testing.T) {
 			t.Parallel()
 			typed := typeTest(t, c.flags+" --time-limit 1 --seed 1", launchSketch(c.node))
 			said := strings.Contains(typed.screen.Text(), "the official test may pass")
-			if !typed.stages[0].failed() || said != c.said {
+			if typed.stages.Verdict() == checker.Valid || said != c.said {
 				t.Errorf("want a failure, and the sentence: %v", c.said)
 			}
 		})

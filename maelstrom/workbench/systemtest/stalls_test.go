@@ -1,4 +1,4 @@
-package workbench
+package systemtest
 
 import (
 	"bufio"
@@ -12,13 +12,14 @@ import (
 	"testing"
 	"time"
 
+	"maelraft/maelstrom/workbench/internal/options"
 	"maelraft/maelstrom/workbench/process"
 	"maelraft/maelstrom/workbench/protocol"
 	"maelraft/maelstrom/workbench/report"
 )
 
 // omitNewlines makes the nodes answer init after a delay, and end no other line.
-func omitNewlines(delay time.Duration) func(*bench) {
+func omitNewlines(delay time.Duration) func(*machine) {
 	node := func(_ context.Context, in io.Reader, out, _ io.Writer) error {
 		for lines := bufio.NewScanner(in); lines.Scan(); {
 			m, _ := protocol.ParseLine(lines.Bytes(), false)
@@ -32,7 +33,7 @@ func omitNewlines(delay time.Duration) func(*bench) {
 		}
 		return nil
 	}
-	return func(b *bench) { b.launch = process.Function(node) }
+	return func(m *machine) { m.Nodes = process.Function(node) }
 }
 
 func TestUnfinishedReplyIsShown(t *testing.T) {
@@ -41,7 +42,7 @@ func TestUnfinishedReplyIsShown(t *testing.T) {
 	for _, workload := range []string{"echo", "broadcast"} { // the second fails in its setup
 		for _, maelstrom := range []bool{false, true} {
 			o := toyOptions(t, 1)
-			o.Workload, o.behavior.maelstromReport = workload, maelstrom
+			o.Workload, o.Added.AsMaelstrom = workload, maelstrom
 			r, text, err := run(t, "", o, omitNewlines(0))
 			page, _ := os.ReadFile(filepath.Join(r.Store, report.PageFile))
 			if err == nil && !want.MatchString(fmt.Sprint(r.Stalls)) {
@@ -79,6 +80,6 @@ func TestPausedNodesAreNotCalledStalled(t *testing.T) {
 func TestProbeAcceptsSlowInit(t *testing.T) {
 	t.Parallel()
 	o := toyOptions(t, 0.1)
-	o.WatchLeader = watchAuto
+	o.WatchLeader = options.WatchAuto
 	mustRun(t, "", o, omitNewlines(2500*time.Millisecond))
 }

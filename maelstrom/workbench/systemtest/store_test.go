@@ -1,4 +1,4 @@
-package workbench
+package systemtest
 
 import (
 	"errors"
@@ -6,30 +6,37 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"sync"
 	"testing"
 
 	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/internal/judge"
+	"maelraft/maelstrom/workbench/internal/resultfile"
+	"maelraft/maelstrom/workbench/internal/store"
 	"maelraft/maelstrom/workbench/network"
 )
+
+// atStart calls a function with the directory of the test, before the test writes to it.
+func atStart(prepare func(dir string)) func(*machine) {
+	return func(m *machine) { m.Starting = func(dir string, _ func(error)) { prepare(dir) } }
+}
 
 // A failure to write the result files does not change the verdict.
 func TestFullStore(t *testing.T) {
 	t.Parallel()
 	o := toyOptions(t, 1)
-	r, text, err := run(t, "none", o, func(b *bench) {
-		for _, name := range []string{resultsFile, "report.html"} { // a directory in its place makes the write fail
-			if err := os.Mkdir(filepath.Join(b.dir, name), 0o700); err != nil {
+	r, text, err := run(t, "none", o, atStart(func(dir string) {
+		for _, name := range []string{resultfile.Name, "report.html"} { // a directory in its place makes the write fail
+			if err := os.Mkdir(filepath.Join(dir, name), 0o700); err != nil {
 				t.Fatal(err)
 			}
 		}
-	})
+	}))
 	mentions := strings.Count(text, "could not be written")
 	if err != nil || r.Verdict != checker.Valid || mentions != 3 {
 		t.Errorf("%s %v", r.Verdict, err) // two warnings, and the line for the report
 	}
-	if _, err := os.Stat(filepath.Join(r.Store, resultsFile)); err == nil {
-		t.Errorf("the failed %s is left", resultsFile)
+	if _, err := os.Stat(filepath.Join(r.Store, resultfile.Name)); err == nil {
+		t.Errorf("the failed %s is left", resultfile.Name)
 	}
 }
 
@@ -42,19 +49,19 @@ func TestErrorsOfHistoryAndJournalAreReported(t *testing.T) {
 	if _, err := os.Stat(fullDisk); err != nil {
 		t.Skip(err)
 	}
-	elsewhere := t.TempDir() // the bench reads its journal, and fullDisk has no end
-	_, text, err := run(t, "none", toyOptions(t, 0.1), func(b *bench) {
-		err := errors.Join(b.journal.Close(),
-			os.Symlink(fullDisk, filepath.Join(b.dir, historyFile)),
-			os.Symlink(fullDisk, filepath.Join(elsewhere, network.MessagesFile)))
-		if err == nil {
-			b.journal, err = network.OpenJournal(elsewhere, 1)
-		}
+	toFullDisk := atStart(func(dir string) {
+		err := errors.Join(os.Symlink(fullDisk, filepath.Join(dir, store.HistoryFile)),
+			os.Symlink(fullDisk, filepath.Join(dir, network.MessagesFile)))
 		if err != nil {
 			t.Error(err)
 		}
 	})
-	for _, file := range []string{historyFile, network.MessagesFile} {
+	_, text, err := run(t, "none", toyOptions(t, 0.1), toFullDisk, func(m *machine) {
+		m.Ended = func(e *judge.Evidence) { // the bench reads its journal, and fullDisk has no end
+			_ = os.Remove(filepath.Join(e.Dir, network.MessagesFile))
+		}
+	})
+	for _, file := range []string{store.HistoryFile, network.MessagesFile} {
 		if err != nil || !strings.Contains(text, file+" could not be written") {
 			t.Errorf("no warning about %s: %v", file, err)
 		}
@@ -68,8 +75,8 @@ func TestStoreErrorsAreReported(t *testing.T) {
 		t.Skip(err)
 	}
 	o := toyOptions(t, 0.2)
-	o.behavior.jepsenStore = true
-	copied := filepath.Join(o.Store, latestLink, "copied")
+	o.Added.AsMaelstrom = true
+	copied := filepath.Join(o.Store, store.LatestLink, "copied")
 	if err := os.MkdirAll(copied, 0o700); err != nil {
 		t.Fatal(err)
 	}
@@ -77,54 +84,26 @@ func TestStoreErrorsAreReported(t *testing.T) {
 		io.WriteString(errs, "started\n")
 		return runToy("none", args, g, in, out, errs)
 	}
-	r, text := mustRun(t, "none", o, using(launch(logs)), func(b *bench) {
-		err := errors.Join(os.Mkdir(filepath.Join(b.dir, logsDir), 0o700),
-			os.Remove(filepath.Join(b.dir, "jepsen.log")))
-		for _, name := range []string{logsDir + "/n0.log", "jepsen.log", "results.edn"} {
-			err = errors.Join(err, os.Symlink(fullDisk, filepath.Join(b.dir, name)))
+	r, text := mustRun(t, "none", o, using(launch(logs)), atStart(func(dir string) {
+		err := errors.Join(os.Mkdir(filepath.Join(dir, store.LogsDir), 0o700),
+			os.Remove(filepath.Join(dir, "jepsen.log")))
+		for _, name := range []string{store.LogsDir + "/n0.log", "jepsen.log", "results.edn"} {
+			err = errors.Join(err, os.Symlink(fullDisk, filepath.Join(dir, name)))
 		}
 		if err != nil {
 			t.Error(err)
 		}
-	})
-	results := readFile(t, r.Store, resultsFile)
-	for _, file := range []string{latestLink, "the log of n0", "jepsen.log", "Maelstrom's files"} {
+	}))
+	results := readFile(t, r.Store, resultfile.Name)
+	files := []string{store.LatestLink, "the log of n0", "jepsen.log", "Maelstrom's files"}
+	for _, file := range files {
 		want := file + " could not be written"
 		if !strings.Contains(text, want) || !strings.Contains(results, want) {
-			t.Errorf("the output or %s lacks %q", resultsFile, want)
+			t.Errorf("the output or %s lacks %q", resultfile.Name, want)
 		}
 	}
 	if _, err := os.Stat(copied); err != nil {
 		t.Error(err)
-	}
-}
-
-// store/latest never returns to an older run. The link is checked after each run, because its last
-// value is usually right by chance.
-func TestLatestIsNewestOfConcurrentTests(t *testing.T) {
-	t.Parallel()
-	root, unstored := t.TempDir(), &storeErrors{}
-	var (
-		tests  sync.WaitGroup
-		mu     sync.Mutex
-		newest string
-	)
-	for range 200 {
-		tests.Go(func() {
-			dir, err := newStore(root, "echo", "20060102T150405.000000000", unstored)
-			mu.Lock()
-			defer mu.Unlock()
-			newest = max(newest, dir)
-			latest, _ := os.Readlink(filepath.Join(root, latestLink))
-			if err != nil || filepath.Join(root, latest) < newest {
-				t.Errorf("latest is %q after the start of %s: %v", latest, newest, err)
-			}
-		})
-	}
-	tests.Wait()
-	latest, _ := os.Readlink(filepath.Join(root, latestLink))
-	if filepath.Join(root, latest) != newest || len(unstored.list()) > 0 {
-		t.Errorf("latest is %q, want %s; %v", latest, newest, unstored.list())
 	}
 }
 
@@ -133,9 +112,7 @@ func TestBusyMachine(t *testing.T) {
 	t.Parallel()
 	o := toyOptions(t, 6.5)
 	o.Rate = 50
-	saturated := func(b *bench) {
-		b.busy = func() func() bool { return func() bool { return true } }
-	}
+	saturated := func(m *machine) { m.Saturated = true }
 	r, said, err := run(t, "hang", o, saturated)
 	if err != nil || r.Verdict != checker.Unknown || r.ViolationCount > 0 || !strings.Contains(r.Reasons[0], "fewer nodes") ||
 		!strings.Contains(said, "this machine had no idle CPU time") {

@@ -1,4 +1,4 @@
-package workbench
+package systemtest
 
 import (
 	"cmp"
@@ -15,10 +15,17 @@ import (
 	"time"
 
 	"maelraft/internal/short"
+	"maelraft/maelstrom/workbench"
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/faults"
 	"maelraft/maelstrom/workbench/history"
+	"maelraft/maelstrom/workbench/internal/check"
+	"maelraft/maelstrom/workbench/internal/options"
+	"maelraft/maelstrom/workbench/internal/resultfile"
+	"maelraft/maelstrom/workbench/internal/series"
+	"maelraft/maelstrom/workbench/internal/store"
 	"maelraft/maelstrom/workbench/network"
+	"maelraft/maelstrom/workbench/process"
 	"maelraft/maelstrom/workbench/report"
 )
 
@@ -107,7 +114,7 @@ func TestCrashes(t *testing.T) {
 				o := toyOptions(t, 600)
 				o.MaelstromQuirks = quirks
 				r, text, err := runProcesses(t.Context(), t, defect, o) // times out unless the crash ends the test
-				crash := (*CrashError)(nil)
+				crash := (*process.CrashError)(nil)
 				if !errors.As(err, &crash) || !strings.Contains(err.Error(), says) || !strings.Contains(crash.Last, `"type":`) {
 					t.Fatalf("error %v", err)
 				}
@@ -117,7 +124,7 @@ func TestCrashes(t *testing.T) {
 				if !strings.Contains(readFile(t, r.Store, report.PageFile), says) {
 					t.Errorf("the page does not say %q", says)
 				}
-				if _, err := os.Stat(filepath.Join(r.Store, historyFile)); err != nil {
+				if _, err := os.Stat(filepath.Join(r.Store, store.HistoryFile)); err != nil {
 					t.Error(err)
 				}
 			}
@@ -130,7 +137,7 @@ func TestPartitionedToy(t *testing.T) {
 	t.Parallel()
 	o := toyOptions(t, 2)
 	o.NodeCount, o.Concurrency, o.Latency, o.LatencyDist = 5, "4n", 5, network.DistExponential
-	o.Nemesis, o.NemesisInterval, o.WatchLeader = faults.Partition, 0.4, watchAuto
+	o.Nemesis, o.NemesisInterval, o.WatchLeader = faults.Partition, 0.4, options.WatchAuto
 	r, text, err := run(t, "none", o)
 	if err != nil || r.Verdict != checker.Valid {
 		t.Fatalf("%v %v %v", r.Verdict, r.Reasons, err)
@@ -154,32 +161,32 @@ func TestPartitionedToy(t *testing.T) {
 // checkStore verifies the files that a test stored.
 func checkStore(t *testing.T, r Result) {
 	t.Helper()
-	var back Result
-	decode(t, readFile(t, r.Store, resultsFile), &back)
-	if back.Figures.Operations.Total != r.Figures.Operations.Total || back.Options.Seed != r.Options.Seed || back.Begun.IsZero() {
+	var back workbench.Result
+	decode(t, readFile(t, r.Store, resultfile.Name), &back)
+	if back.Figures.Operations.Total != r.Figures.Operations.Total || back.Options.Seed != r.Seed || back.Begun.IsZero() {
 		t.Error("results.json does not hold the result")
 	}
 	checkHistoryFile(t, r)
 	checkMessagesFile(t, r)
 	checkFilesAgree(t, r)
 	checkReportFile(t, r)
-	latest, err := filepath.EvalSymlinks(filepath.Join(r.Options.Store, latestLink))
-	store, _ := filepath.EvalSymlinks(r.Store)
-	if err != nil || latest != store {
+	latest, err := filepath.EvalSymlinks(filepath.Join(r.Test.Output.Store, store.LatestLink))
+	dir, _ := filepath.EvalSymlinks(r.Store)
+	if err != nil || latest != dir {
 		t.Errorf("latest is %s, %v", latest, err)
 	}
-	if _, err := os.Stat(filepath.Join(r.Store, logsDir, "n0.log")); err != nil {
+	if _, err := os.Stat(filepath.Join(r.Store, store.LogsDir, "n0.log")); err != nil {
 		t.Error(err)
 	}
 }
 
 func checkHistoryFile(t *testing.T, r Result) {
 	t.Helper()
-	h, w, err := readHistory(filepath.Join(r.Store, historyFile), CheckOptions{})
+	h, w, err := check.Read(filepath.Join(r.Store, store.HistoryFile))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if n := len(inPhase(h.Ops, history.Load)); n != r.Figures.Operations.Total || len(h.Nodes) != r.Options.NodeCount {
+	if n := len(inPhase(h.Ops, history.Load)); n != r.Figures.Operations.Total || len(h.Nodes) != len(r.Test.Nodes.Names) {
 		t.Errorf("%d of %d operations at %v", n, r.Figures.Operations.Total, h.Nodes)
 	}
 	if again := w.Check(h); again.Strict.Verdict != r.Checked.Strict.Verdict || again.Official.Verdict != r.Checked.Official.Verdict {
@@ -190,7 +197,7 @@ func checkHistoryFile(t *testing.T, r Result) {
 func TestLeaderCut(t *testing.T) {
 	t.Parallel()
 	o := toyOptions(t, 2)
-	o.Nemesis, o.NemesisInterval, o.Quiet, o.WatchLeader = faults.LeaderCut, 0.2, true, watchOn
+	o.Nemesis, o.NemesisInterval, o.Quiet, o.WatchLeader = faults.LeaderCut, 0.2, true, "on"
 	r, text, err := run(t, "none", o)
 	if err != nil || r.Verdict != checker.Valid || text != report.LineValid+"\n" {
 		t.Fatalf("%v %v %v", r.Verdict, r.Reasons, err)
@@ -275,7 +282,7 @@ func TestAvailability(t *testing.T) {
 			if err != nil || r.Official != c.want || r.Strict != c.want {
 				t.Errorf("%q: %v %v %v %v", c.share, r.Official, r.Strict, r.Reasons, err)
 			}
-			if _, err := os.Stat(filepath.Join(r.Store, logsDir, "x-1.log")); err != nil {
+			if _, err := os.Stat(filepath.Join(r.Store, store.LogsDir, "x-1.log")); err != nil {
 				t.Error(err)
 			}
 		}
@@ -287,7 +294,7 @@ func TestAvailability(t *testing.T) {
 func TestRealProcesses(t *testing.T) {
 	t.Parallel()
 	o := toyOptions(t, 1)
-	o.Latency, o.WatchLeader = 2, watchAuto
+	o.Latency, o.WatchLeader = 2, options.WatchAuto
 	r, text, err := runProcesses(t.Context(), t, "none", o)
 	if err != nil || r.Strict == checker.Invalid || r.Figures.Operations.Total == 0 {
 		t.Fatalf("%v %v %v", r.Strict, r.Reasons, err)
@@ -303,96 +310,15 @@ func TestCancel(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		out := &strings.Builder{}
-		b, err := newToyBench("none", toyOptions(t, 600), out)
-		if err != nil {
-			t.Fatal(err)
-		}
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
-		r, err := b.run(ctx)
+		r, err := series.Test(onMachine(ctx, launchToy("none")), toyOptions(t, 600), out)
 		text := out.String()
 		isExplained := strings.Contains(text, " s of load") && strings.Contains(text, r.Store)
 		if err != nil || r.Verdict != checker.Unknown || !isExplained {
 			t.Error(r.Verdict, err, text)
 		}
 	})
-}
-
-func TestBadOptions(t *testing.T) {
-	t.Parallel()
-	for says, change := range map[string]func(*Options){
-		"--topology":            func(o *Options) { o.Topology = "ring" },
-		"--consistency-models":  func(o *Options) { o.ConsistencyModels = "read-committed,eventual" },
-		"--key-count":           func(o *Options) { o.KeyCount = 0 },
-		"--workload":            func(o *Options) { o.Workload = "lin-mutex" },
-		"--node-count":          func(o *Options) { o.NodeCount = 0 },
-		"multiple of 2n":        func(o *Options) { o.Concurrency = "3n" },
-		"number such as":        func(o *Options) { o.Concurrency = "many" },
-		"number such as 20":     func(o *Options) { o.Concurrency = "0" },
-		"--rate":                func(o *Options) { o.Rate = -1 },
-		"--time-limit":          func(o *Options) { o.TimeLimit = 0 },
-		"--latency must":        func(o *Options) { o.Latency = -1 },
-		"--latency-dist":        func(o *Options) { o.LatencyDist = "normal" },
-		"--nemesis must":        func(o *Options) { o.Nemesis = "partition,earthquake" },
-		"pause twice":           func(o *Options) { o.Nemesis = "pause,kill,pause" },
-		"cannot be combined":    func(o *Options) { o.Nemesis = "partition,leader-cut" },
-		"--availability":        func(o *Options) { o.Availability = "most" },
-		"between 0 and 1":       func(o *Options) { o.Availability = "1.5" },
-		"--test-count":          func(o *Options) { o.TestCount = 0 },
-		"a twice":               func(o *Options) { o.Nodes = []string{"a", "b", "a"} },
-		"for clients":           func(o *Options) { o.Nodes = []string{"a", "c3po"} },
-		"letters, digits":       func(o *Options) { o.Nodes = []string{"a", `b"`} },
-		"at least 2 nodes":      func(o *Options) { o.Nemesis, o.NodeCount = faults.Members, 1 },
-		"got \"\"":              func(o *Options) { o.Nodes = []string{"a", ""} },
-		"--nemesis kill":        func(o *Options) { o.Redeliver = true },
-		"--final-reads":         func(o *Options) { o.Workload, o.FinalReads = "echo", true },
-		"--max-rss":             func(o *Options) { o.MaxRSS = -1 },
-		"--nemesis-interval":    func(o *Options) { o.NemesisInterval = 0 },
-		"--messages-limit":      func(o *Options) { o.MessagesLimit = -1 },
-		"--election-timeout":    func(o *Options) { o.ElectionTimeout = -1 },
-		"--watch-leader":        func(o *Options) { o.WatchLeader = "maybe" },
-		"--store":               func(o *Options) { o.Store = "" },
-		"no such file":          func(o *Options) { o.Bin = "/nowhere/node" },
-		"as in --bin ./good.py": func(o *Options) { o.Bin = "sh good.py" },
-		"name of a command":     func(o *Options) { o.Bin = "sh" },
-		"is a directory":        func(o *Options) { o.Bin = "/" },
-		"not executable":        func(o *Options) { o.Bin = "/etc/passwd" },
-		"Maelstrom hangs":       func(o *Options) { o.NodeCount, o.MaelstromQuirks = 11, true },
-	} {
-		o := DefaultOptions()
-		change(&o)
-		if err := o.Validate(); err == nil || !strings.Contains(err.Error(), says) || strings.Contains(err.Error(), "\n") {
-			t.Errorf("%s: %v", says, err)
-		}
-		if _, err := Run(t.Context(), o, nil); err == nil {
-			t.Errorf("%s: Run accepted the options", says)
-		}
-	}
-	if err := DefaultOptions().Validate(); err != nil {
-		t.Error(err)
-	}
-}
-
-func TestExitCodes(t *testing.T) {
-	t.Parallel()
-	for v, code := range map[checker.Verdict]int{checker.Valid: 0, checker.Invalid: 1, checker.Unknown: 2} {
-		if got := exitCode(v); got != code {
-			t.Errorf("%s: %d", v, got)
-		}
-	}
-}
-
-func TestStoreNamesAreUnique(t *testing.T) {
-	t.Parallel()
-	root := t.TempDir()
-	a, errA := newStore(root, "lin-kv", "same-time", &storeErrors{})
-	b, errB := newStore(root, "lin-kv", "same-time", &storeErrors{})
-	if errA != nil || errB != nil || a == b || !strings.HasPrefix(b, a) {
-		t.Error(a, b, errA, errB)
-	}
-	if one, two := drawSeed(), drawSeed(); one == 0 || one == two {
-		t.Error("seeds", one, two)
-	}
 }
 
 // checkMessagesFile verifies that messages.jsonl has every counted message exactly once, with the
@@ -447,7 +373,7 @@ func checkFilesAgree(t *testing.T, r Result) {
 		decode(t, line, &l)
 		asked[fmt.Sprint(l.Src, " ", l.Body.ID)] = l.Type
 	}
-	events := readFile(t, r.Store, historyFile)
+	events := readFile(t, r.Store, store.HistoryFile)
 	for line := range strings.Lines(events) {
 		var e history.Event
 		decode(t, line, &e)
@@ -470,7 +396,7 @@ func checkReportFile(t *testing.T, r Result) string {
 		Faults  []any
 	}
 	decode(t, raw, &d)
-	if len(d.Points.At) != r.Figures.Operations.Total || len(d.Nodes) != r.Options.NodeCount || len(d.Windows) == 0 {
+	if len(d.Points.At) != r.Figures.Operations.Total || len(d.Nodes) != len(r.Test.Nodes.Names) || len(d.Windows) == 0 {
 		t.Errorf("the page shows %d operations at %d nodes and %d windows", len(d.Points.At), len(d.Nodes), len(d.Windows))
 	}
 	if len(d.Faults) != r.Figures.Outages.Cuts {

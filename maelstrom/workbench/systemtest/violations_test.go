@@ -1,4 +1,4 @@
-package workbench
+package systemtest
 
 import (
 	"slices"
@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/internal/options"
 	"maelraft/maelstrom/workbench/process"
-	"maelraft/maelstrom/workbench/protocol"
 )
 
 // The load goes on after a violation. Maelstrom's verdict is known only if no line was rejected.
@@ -23,30 +23,12 @@ func TestViolationDoesNotEndTheTest(t *testing.T) {
 		if err != nil || r.Verdict != checker.Invalid || r.Official != official {
 			t.Errorf("%s: %s, officially %s: %v", defect, r.Verdict, r.Official, err)
 		}
-		if r.Figures.Seconds < 0.9 || len(r.Violations) > maxViolations {
+		if r.Figures.Seconds < 0.9 || len(r.Violations) > 5 { // of one rule
 			t.Errorf("%s: %v s, %d violations kept", defect, r.Figures.Seconds, len(r.Violations))
 		}
 		if strings.Count(text, "\nWARN node") > 1 {
 			t.Errorf("%s: a rule has more than one warning", defect)
 		}
-	}
-}
-
-func TestFrequentViolationDoesNotHideARareOne(t *testing.T) {
-	t.Parallel()
-	var log violationLog
-	for range 1000 {
-		log.add(&protocol.Violation{Asks: protocol.AskSrc, Mild: true})
-	}
-	huge := protocol.Fault{Why: strings.Repeat("x", 1<<16), Asks: protocol.AskDest}
-	log.add(huge.By("n0", []byte(huge.Why)))
-	kept, count := log.all()
-	first := log.firstOfEachRule(kept)
-	if count != 1001 || len(kept) != maxViolations+1 || len(first) != 2 {
-		t.Fatalf("%d of %d violations kept, of %d rules", len(kept), count, len(first))
-	}
-	if size := len(first[1].Error()); size > 1000 {
-		t.Errorf("a violation has %d bytes", size)
 	}
 }
 
@@ -62,12 +44,12 @@ func TestInvalidInitReplyHasAVerdict(t *testing.T) {
 // The bench starts an extra node only if the test needs it, and says so.
 func TestExtraNodeIsAnnounced(t *testing.T) {
 	t.Parallel()
-	for workload, want := range map[string][]string{"echo": {"n0"}, linKV: {"probe0", "n0"}} {
+	for workload, want := range map[string][]string{"echo": {"n0"}, "lin-kv": {"probe0", "n0"}} {
 		o := toyOptions(t, 0.05)
-		o.Workload, o.NodeCount, o.WatchLeader = workload, 1, watchAuto
+		o.Workload, o.NodeCount, o.WatchLeader = workload, 1, options.WatchAuto
 		var started []string
-		_, text, _ := run(t, "none", o, func(b *bench) {
-			b.launch = func(id string, args []string) (*process.Running, error) {
+		_, text, _ := run(t, "none", o, func(m *machine) {
+			m.Nodes = func(id string, args []string) (*process.Running, error) {
 				started = append(started, id)
 				return launchToy("none")(id, args)
 			}

@@ -1,4 +1,4 @@
-package workbench
+package systemtest
 
 import (
 	"regexp"
@@ -19,30 +19,30 @@ func TestPassSaysWhatItWithstood(t *testing.T) {
 	talking := counterReplica(backingOff(settle / 2))
 	silent := inService("lin-kv", func(*storedCounter) {})
 	for name, c := range map[string]struct {
-		options Options
+		options Flags
 		node    func(*sketch)
 		want    string
 	}{
-		"no faults":   {Options{}, talking, `^$`},
-		"cuts":        {Options{Nemesis: "one-way"}, talking, `\d faults \(one-way\)` + dropped},
-		"no link cut": {Options{Nemesis: "bridge", NodeCount: 2}, talking, noEffect},
-		"none begins": {Options{Nemesis: "kill", NemesisInterval: 1000}, talking, noEffect},
-		"no message":  {Options{Nemesis: "one-way,loss,duplicate,reorder,slow"}, silent, noTalk},
-		"loss":        {Options{Nemesis: "loss"}, talking, `\(loss\)` + dropped},
+		"no faults":   {Flags{}, talking, `^$`},
+		"cuts":        {Flags{Nemesis: "one-way"}, talking, `\d faults \(one-way\)` + dropped},
+		"no link cut": {Flags{Nemesis: "bridge", NodeCount: 2}, talking, noEffect},
+		"none begins": {Flags{Nemesis: "kill", NemesisInterval: 1000}, talking, noEffect},
+		"no message":  {Flags{Nemesis: "one-way,loss,duplicate,reorder,slow"}, silent, noTalk},
+		"loss":        {Flags{Nemesis: "loss"}, talking, `\(loss\)` + dropped},
 		"delays": {
-			Options{Nemesis: "slow,reorder,duplicate"},
+			Flags{Nemesis: "slow,reorder,duplicate"},
 			talking, `^Withstood \d+ faults \(\d duplicate, \d reorder, \d slow\)` + intact + `$`,
 		},
-		"lost in a kill": {Options{Nemesis: "kill,loss"}, silent, `\(kill\).* No effect: loss\.$`},
+		"lost in a kill": {Flags{Nemesis: "kill,loss"}, silent, `\(kill\).* No effect: loss\.$`},
 		"some": {
-			Options{Nemesis: "pause,loss"}, silent, `\(pause\)` + intact + ` No effect: loss\.$`,
+			Flags{Nemesis: "pause,loss"}, silent, `\(pause\)` + intact + ` No effect: loss\.$`,
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			o := toyOptions(t, 3)
 			o.Workload, o.Rate, o.NemesisInterval = "g-counter", 50, 0.4
-			r, text := mustRun(t, name, with(o, c.options), using(launchSketch(c.node)))
+			r, text := mustRun(t, name, o.With(c.options), using(launchSketch(c.node)))
 			line := strings.Join(r.Faults.Notes(), "")
 			if !regexp.MustCompile(c.want).MatchString(line) {
 				t.Errorf("%q does not match %s", line, c.want)

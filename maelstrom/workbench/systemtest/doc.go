@@ -1,0 +1,17 @@
+// Package systemtest has the tests of the whole bench, and nothing else. Most run nodes that are
+// functions, in virtual time. This package keeps working, but is not meant for use outside this
+// repository.
+//
+// The files advice_*_test.go test the advice on mistakes, and luck_*_test.go how often faulty nodes
+// pass a challenge. The files harness_*_test.go have no tests:
+//
+//	run          toyOptions and mustRun, with which most tests begin
+//	command      typeTest and mustType, which run a command line of maelraft test
+//	series       take and runCampaign, which run a challenge, the course or a campaign
+//	toy          a node with a defect that a name selects; the test binary can also run as one
+//	toy_members  the toy's replies to admin requests
+//	sketch       an event loop, on which a test writes a small node of its own
+//	mistake      a faulty sketch, the advice that it must get, and its last screen
+//	raft         a plain Raft with optional bugs, for the scenarios
+//	files        helpers that read and write files
+package systemtest

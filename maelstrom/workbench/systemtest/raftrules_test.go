@@ -1,0 +1,57 @@
+package systemtest
+
+import (
+	"io"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"maelraft/maelstrom/workbench"
+	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/internal/judge"
+	"maelraft/maelstrom/workbench/internal/resultfile"
+	"maelraft/maelstrom/workbench/internal/store"
+	"maelraft/maelstrom/workbench/network"
+)
+
+const twoLeaders = `{"id":1,"src":"n0","dest":"n2","sent_ns":1,"body":{"type":"append_entries","term":1}}
+{"id":2,"src":"n1","dest":"n2","sent_ns":2,"body":{"type":"append_entries","term":1}}
+{"note":"2 messages"}
+`
+
+func TestNodeThatIsNoRaft(t *testing.T) {
+	o := toyOptions(t, 0.2)
+	r, text, err := run(t, "", o)
+	if err != nil || r.Verdict != checker.Valid || r.Raft != nil || strings.Contains(text, "Raft:") {
+		t.Fatal(err, text)
+	}
+	writeFile(t, r.Store, network.MessagesFile, twoLeaders)
+	checked, text := mustCheck(t, workbench.CheckOptions{Raft: true}, r.Store)
+	if checked.Verdict != checker.Invalid || !strings.Contains(text, "one-leader-per-term (§5.2)") {
+		t.Error(text)
+	}
+	file := filepath.Join(r.Store, store.HistoryFile)
+	onlyHistory := workbench.CheckOptions{Files: []string{file}, Raft: true}
+	if _, err := workbench.Check(t.Context(), onlyHistory, io.Discard); err == nil {
+		t.Error("check --raft accepted a history without messages")
+	}
+
+	o.Raft = true
+	r, text, err = run(t, "", o)
+	if err != nil || r.Verdict != checker.Invalid || !strings.Contains(text, "recognizable Raft message") {
+		t.Error(err, text)
+	}
+}
+
+func TestAbortedTestKeepsRaftFindings(t *testing.T) {
+	o := toyOptions(t, 1).With(Flags{Raft: true})
+	r, text, err := run(t, "exit-0", o, func(m *machine) {
+		m.Ended = func(e *judge.Evidence) { writeFile(t, e.Dir, network.MessagesFile, twoLeaders) }
+	})
+	const finding = "one-leader-per-term"
+	isShown := strings.Contains(text, finding+" (")
+	isKept := strings.Contains(readFile(t, r.Store, resultfile.Name), finding)
+	if err == nil || r.Verdict != checker.Unknown || !isShown || !isKept {
+		t.Errorf("verdict %s, %v, output %s", r.Verdict, err, text)
+	}
+}
