@@ -15,6 +15,6 @@
 // Add a rule only if the messages do not lead to its cause. Write a function in the file of its
 // workload, list it in rules.go, and test it with a run that has its cause and with one that has
 // the same finding from another cause. Such runs are the mistakes in the advice_*_test.go files of
-// package workbench. There each piece of advice needs a mended node, which follows it to the letter
-// and loses the finding.
+// package systemtest. There each piece of advice needs a mended node, which follows it to the
+// letter and loses the finding.
 package diagnosis
