@@ -315,7 +315,9 @@ func tiles(r Result) []tile {
 	list := []tile{
 		servedTile(f),
 		outage,
-		{"Operations", fmt.Sprint(f.Operations.Total), "", fmt.Sprintf("in %.1f s, %.1f per second; %s", f.Seconds, perSecond(f), describeEnds(f.Operations))},
+		{"Operations", fmt.Sprint(f.Operations.Total), "", fmt.Sprintf(
+			"in %.1f s, %.1f per second; %s",
+			f.Seconds, perSecond(f), describeEnds(f.Operations, "refused"))},
 	}
 	for _, name := range slices.Sorted(maps.Keys(f.Latency)) {
 		q := f.Latency[name]
@@ -350,13 +352,14 @@ func servedTile(f figures.Figures) tile {
 	}
 }
 
-// describeEnds counts the operations by how they ended, under the names that the charts use.
-func describeEnds(c figures.Counts) string {
+// describeEnds counts the operations by how they ended, under the names that the charts and the
+// columns of WriteCounts use. refused is the text that follows the number of refusals.
+func describeEnds(c figures.Counts, refused string) string {
 	text := fmt.Sprintf("%d ok", c.OK)
 	for _, end := range []struct {
 		name string
 		n    int
-	}{{"refused", c.Refused()}, {"unserved", c.Unserved()}, {"unknown", c.Info}} {
+	}{{refused, c.Refused()}, {"unserved", c.Unserved()}, {"unknown", c.Info}} {
 		if end.n > 0 {
 			text += fmt.Sprintf(", %d %s", end.n, end.name)
 		}
@@ -386,7 +389,7 @@ const maxTypes = 14
 // typeRows lists types by count; the rarest are summed up.
 func typeRows(f figures.Figures) []typeData {
 	sent := f.Messages.ServersByType
-	kinds := byCount(sent)
+	kinds := largestFirst(sent)
 	var rows []typeData
 	rest := typeData{Name: fmt.Sprintf("%d other types", len(kinds)-maxTypes)}
 	for i, kind := range kinds {
@@ -403,10 +406,10 @@ func typeRows(f figures.Figures) []typeData {
 	return rows
 }
 
-// byCount returns types of message, the most frequent first.
-func byCount(sent map[string]int) []string {
-	return slices.SortedFunc(maps.Keys(sent), func(a, b string) int {
-		return cmp.Or(sent[b]-sent[a], strings.Compare(a, b))
+// largestFirst returns the names, such as types of message, with the largest amount first.
+func largestFirst[N int | float64](amounts map[string]N) []string {
+	return slices.SortedFunc(maps.Keys(amounts), func(a, b string) int {
+		return cmp.Or(cmp.Compare(amounts[b], amounts[a]), strings.Compare(a, b))
 	})
 }
 

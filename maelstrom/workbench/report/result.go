@@ -162,8 +162,6 @@ func advice(r checker.Result, quirks bool, tool string) string {
 type finding struct {
 	checker.Anomaly
 	Times string // how many there are, in words
-	// Case is the index of its diagram in chartData.Cases, or -1.
-	Case int
 }
 
 // findings lists the kinds of anomalies in a reading. Anomalies with the same name but different
@@ -177,7 +175,7 @@ func findings(r checker.Reading) (all []finding) {
 		listed := map[string]bool{}
 		for _, a := range r.Anomalies {
 			if a.Name == name && !listed[a.Meaning] {
-				all = append(all, finding{a, times, -1})
+				all = append(all, finding{a, times})
 				listed[a.Meaning], times = true, "in another way"
 			}
 		}

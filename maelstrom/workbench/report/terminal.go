@@ -3,7 +3,6 @@
 package report
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"math"
@@ -249,7 +248,7 @@ func reportMessages(b *strings.Builder, r Result) {
 		"per operation: %s invoked, %s ok, %s served\n",
 		f.Messages.Servers.Sent, lost, ratio(f.ServersPerInvocation, f.Operations.Total),
 		ratio(f.ServersPerOK, f.Operations.OK), ratio(f.ServersPerServed, f.Operations.Served))
-	kinds := byCount(f.Messages.ServersByType)
+	kinds := largestFirst(f.Messages.ServersByType)
 	var parts []string
 	for _, kind := range kinds[:min(len(kinds), maxMessageTypes)] {
 		parts = append(parts, fmt.Sprintf("%.60s %.2f", kind, f.PerServedByType[kind]))
@@ -295,9 +294,7 @@ const maxShares = 7
 
 // processorShares lists the busiest nodes with their CPU time, and the least busy one.
 func processorShares(by map[string]float64) string {
-	nodes := slices.SortedFunc(maps.Keys(by), func(a, b string) int {
-		return cmp.Or(cmp.Compare(by[b], by[a]), strings.Compare(a, b))
-	})
+	nodes := largestFirst(by)
 	var parts []string
 	for _, id := range nodes[:min(len(nodes), maxShares)] {
 		parts = append(parts, fmt.Sprintf("%s %.2f", id, by[id]))

@@ -19,7 +19,8 @@ func (p *Printer) summarize(r Result, a Answer) {
 	}
 	var lines, measurements []string
 	if r.hasFigures() {
-		lines = []string{operationsLine(r.Figures), "  " + outcomes(r.Figures.Operations)}
+		outcomes := describeEnds(r.Figures.Operations, "refused (no such key, cas mismatch)")
+		lines = []string{operationsLine(r.Figures), "  " + outcomes}
 		measurements = []string{latencyLine(r.Figures), messagesLine(r.Figures)}
 	}
 	last := slices.Concat(scenarioLines(r.Scenarios), []string{basisLine(r)}, raftWarning(r.Raft))
@@ -38,21 +39,6 @@ func (p *Printer) summarize(r Result, a Answer) {
 		text = "\n" + text // otherwise a note in the answer needs this row
 	}
 	p.line(text)
-}
-
-// outcomes has the names of the columns of WriteCounts.
-func outcomes(c figures.Counts) string {
-	text := fmt.Sprintf("%d ok", c.OK)
-	if n := c.Refused(); n > 0 {
-		text += fmt.Sprintf(", %d refused (no such key, cas mismatch)", n)
-	}
-	if n := c.Unserved(); n > 0 {
-		text += fmt.Sprintf(", %d unserved", n)
-	}
-	if c.Info > 0 {
-		text += fmt.Sprintf(", %d unknown", c.Info)
-	}
-	return text
 }
 
 func latencyLine(f figures.Figures) string {
