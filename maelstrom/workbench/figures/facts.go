@@ -48,7 +48,7 @@ func (m *Facts) Conclude() {
 
 // pausedDuring reports whether the bench was paused while an operation was in flight.
 func (m *Facts) pausedDuring(o *history.Op) bool {
-	return slices.ContainsFunc(m.Stood, func(s Span) bool { return s.From < o.Returned.Time && o.Invoked.Time < s.To })
+	return slices.ContainsFunc(m.Stood, Span{o.Invoked.Time, o.Returned.Time}.overlaps)
 }
 
 // ran returns the time between from and to, excluding pauses of the bench.

@@ -180,7 +180,7 @@ func (m *Facts) Measure() Figures {
 			mutations = append(mutations, o)
 		}
 	}
-	slices.SortFunc(mutations, func(a, b *history.Op) int { return a.Returned.Index - b.Returned.Index })
+	mutations = history.ByReturn(mutations)
 	total := f.Operations.Total
 	f.OKShare = Share(float64(f.Operations.OK), total)
 	f.ServedShare = Share(float64(f.Operations.Served), total)

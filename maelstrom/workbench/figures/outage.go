@@ -124,7 +124,9 @@ func longestGap(mutations []*history.Op, end time.Duration) time.Duration {
 }
 
 // leadership lists the changes of leader in chronological order.
-type leadership []struct {
+type leadership []leaderChange
+
+type leaderChange struct {
 	at     time.Duration
 	leader string
 }
@@ -137,10 +139,7 @@ func newLeadership(samples []members.Sample) leadership {
 	for _, s := range samples {
 		latest[s.Node] = s
 		if leader := members.LeaderOf(latest); len(l) == 0 || l[len(l)-1].leader != leader {
-			l = append(l, struct {
-				at     time.Duration
-				leader string
-			}{s.At, leader})
+			l = append(l, leaderChange{s.At, leader})
 		}
 	}
 	return l

@@ -159,7 +159,7 @@ const muteLimits = 5
 func (m *Facts) FindMute() *protocol.Violation {
 	since := map[string]time.Duration{} // by node, the first unanswered request
 	silent := map[string]bool{}
-	for _, o := range m.inOrderOfEnd() {
+	for _, o := range history.ByReturn(m.Ops) {
 		if o.Code != history.Timeout || !m.Servability.Owed(o.Node, o.Invoked.Time) {
 			silent[o.Node] = false
 			continue
@@ -182,7 +182,7 @@ func (m *Facts) FindMute() *protocol.Violation {
 // may stop single nodes on purpose, so only the failure of all nodes is an error.
 func (m *Facts) FindAbsence() (since time.Duration, found bool) {
 	absent := false
-	for _, o := range m.inOrderOfEnd() {
+	for _, o := range history.ByReturn(m.Ops) {
 		could := func(node string) bool { return m.Servability.Owed(node, o.Invoked.Time) }
 		switch {
 		case o.Served() || !slices.ContainsFunc(m.Nodes, could):
@@ -195,11 +195,6 @@ func (m *Facts) FindAbsence() (since time.Duration, found bool) {
 		}
 	}
 	return 0, false
-}
-
-func (m *Facts) inOrderOfEnd() []*history.Op {
-	byEnd := func(a, b *history.Op) int { return a.Returned.Index - b.Returned.Index }
-	return slices.SortedFunc(slices.Values(m.Ops), byEnd)
 }
 
 // stretch is an interval in which neither the links nor the quorum requirement change.
