@@ -218,13 +218,8 @@ func (r *run) addedStaleness(stale *access) string {
 		"chance, so the official test may pass."
 }
 
-func nodesOf(ops []*history.Op) (nodes []string) {
-	for _, op := range ops {
-		if !slices.Contains(nodes, op.Node) {
-			nodes = append(nodes, op.Node)
-		}
-	}
-	return nodes
+func nodesOf(ops []*history.Op) []string {
+	return namesOf(ops, func(op *history.Op) string { return op.Node })
 }
 
 // overwrittenCounter finds the write through which a service has lost an add.

@@ -247,6 +247,16 @@ func every[T any](all []T, matches func(T) bool) bool {
 	return len(all) > 0 && !slices.ContainsFunc(all, func(one T) bool { return !matches(one) })
 }
 
+// namesOf returns the different names that the elements have, in order of first appearance.
+func namesOf[T any](all []T, nameOf func(T) string) (names []string) {
+	for _, one := range all {
+		if name := nameOf(one); !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
 // maxSample limits the operations whose messages a rule compares.
 const maxSample = 100
 

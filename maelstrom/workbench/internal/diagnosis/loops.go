@@ -1,6 +1,7 @@
 package diagnosis
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -89,9 +90,7 @@ func resentOnReturn(calls []*message) *message {
 	firsts, counts := map[copyOn]int{}, map[copyOn]int{}
 	for _, m := range calls {
 		c := copyOn{m.habit(), m.content()}
-		if origins[c.content] == "" {
-			origins[c.content] = m.Src
-		}
+		origins[c.content] = cmp.Or(origins[c.content], m.Src)
 		switch counts[c]++; {
 		case counts[c] == 1:
 			firsts[c] = len(byLink[c.habit])

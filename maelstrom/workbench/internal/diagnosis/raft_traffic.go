@@ -70,20 +70,12 @@ func (all raftMessages) withEntries() raftMessages {
 
 // senders returns the number of different senders.
 func (all raftMessages) senders() int {
-	nodes := map[string]bool{}
-	for _, m := range all {
-		nodes[m.Src] = true
-	}
-	return len(nodes)
+	return len(namesOf(all, func(m *raftMessage) string { return m.Src }))
 }
 
 // receivers returns the number of different destinations.
 func (all raftMessages) receivers() int {
-	nodes := map[string]bool{}
-	for _, m := range all {
-		nodes[m.Dest] = true
-	}
-	return len(nodes)
+	return len(namesOf(all, func(m *raftMessage) string { return m.Dest }))
 }
 
 // isMajority reports whether a node and so many others are a majority.

@@ -2,7 +2,6 @@ package diagnosis
 
 import (
 	"slices"
-	"strings"
 
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/checker/counters"
@@ -111,11 +110,7 @@ var (
 // onAnomaly returns a rule for the anomalies of the given names.
 func onAnomaly(explain func(*run, checker.Anomaly) explanation, names ...string) rule {
 	return func(r *run, f report.Finding) explanation {
-		if f.Anomaly == nil {
-			return explanation{}
-		}
-		name := strings.TrimSuffix(f.Anomaly.Name, isolation.Process)
-		if !slices.Contains(names, strings.TrimSuffix(name, isolation.Realtime)) {
+		if f.Anomaly == nil || !slices.Contains(names, baseName(f.Anomaly.Name)) {
 			return explanation{}
 		}
 		return explain(r, r.example(f))

@@ -132,12 +132,7 @@ func fold(calls []*message, isOwn map[*message]bool, key string) (all []string) 
 
 // describeEqual describes calls that differ at most in their destinations, and counts these.
 func describeEqual(calls []*message, key string) (string, int) {
-	var dests []string
-	for _, call := range calls {
-		if dest := shortName(call.Dest); !slices.Contains(dests, dest) {
-			dests = append(dests, dest)
-		}
-	}
+	dests := namesOf(calls, func(call *message) string { return shortName(call.Dest) })
 	line := calls[0].Src + " -> " + listNodes(dests) + "  " +
 		withAnswer(calls[0], func(m *message) string { return m.text(callPayload, key) })
 	return line, len(dests)
