@@ -59,9 +59,7 @@ func (s *Script) isReplicated(leader string, term int64) bool {
 
 // AwaitLeader waits until a node acts as the leader of the highest term, and returns both.
 func (s *Script) AwaitLeader() (leader string, term int64) {
-	var m *Message
-	s.require("a leader", electionTimeouts,
-		s.finder(&m, []Match{After(s.Mark()), AppendEntries, s.inHighestTerm}))
+	m := s.awaitElection("a leader", After(s.Mark()), AppendEntries, s.inHighestTerm)
 	return m.From, m.Term
 }
 
@@ -136,9 +134,7 @@ func (s *Script) Elect(id string, voters ...string) (first *Message) {
 	}
 	_, term := s.Leader()
 	defer s.OnlyCampaign(id, voters...).Lift()
-	s.require(id+" to win an election", electionTimeouts,
-		s.finder(&first, []Match{From(id), AppendEntries, AfterTerm(term)}))
-	return first
+	return s.awaitElection(id+" to win an election", From(id), AppendEntries, AfterTerm(term))
 }
 
 // Append gets a new entry into the logs of the leader and of exactly the given followers, whose logs

@@ -51,9 +51,7 @@ var election = Scenario{
 
 // awaitLeaderAfter waits for a leader of a later term, other than the given nodes.
 func (s *Script) awaitLeaderAfter(term int64, except ...string) (string, int64) {
-	var m *Message
-	s.require("a new leader", electionTimeouts,
-		s.finder(&m, []Match{AppendEntries, AfterTerm(term), Not(From(except...))}))
+	m := s.awaitElection("a new leader", AppendEntries, AfterTerm(term), Not(From(except...)))
 	return m.From, m.Term
 }
 

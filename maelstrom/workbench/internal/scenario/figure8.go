@@ -78,9 +78,7 @@ func (s *Script) electNext(id string, voters ...string) (first *Message) {
 	}
 	s.Watch(awaitTimeouts, After(since), From(id), Campaign)
 	calm.Lift()
-	s.require(id+" to win an election", electionTimeouts,
-		s.finder(&first, []Match{From(id), AppendEntries, AfterTerm(term)}))
-	return first
+	return s.awaitElection(id+" to win an election", From(id), AppendEntries, AfterTerm(term))
 }
 
 // hasAcknowledged reports whether a node's log is known to match that of a term's leader up to an
@@ -107,11 +105,8 @@ func refuseRival(s *Script, s1, s5 string, index int64) {
 		s1, index+1)
 	since := s.Mark()
 	s.OnlyCampaign(s5, s.Others(s1, s5)...)
-	var refusal *Message
-	s.require("a node to refuse "+s5, electionTimeouts, s.finder(&refusal, []Match{
-		After(since), To(s5), Not(Granted),
-		func(m *Message) bool { return m.Request != nil && m.Request.Open },
-	}))
+	refusal := s.awaitElection("a node to refuse "+s5, After(since), To(s5), Not(Granted),
+		func(m *Message) bool { return m.Request != nil && m.Request.Open })
 	s.Step("refused", "%s campaigns, but %s refuses it, because its log is no longer up to date.",
 		s5, refusal.From)
 }

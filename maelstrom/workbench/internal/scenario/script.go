@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"maelraft/maelstrom/internal/base/printable"
+	"maelraft/maelstrom/workbench/members"
 	"maelraft/maelstrom/workbench/report"
 )
 
@@ -106,9 +107,7 @@ func (s *Script) Majority() int { return len(s.cfg.Nodes)/2 + 1 }
 
 // Others returns all nodes but the given ones, in an order that the seed determines.
 func (s *Script) Others(nodes ...string) []string {
-	others := slices.DeleteFunc(slices.Clone(s.cfg.Nodes), func(id string) bool {
-		return slices.Contains(nodes, id)
-	})
+	others := members.Without(s.cfg.Nodes, nodes)
 	s.draws.Shuffle(len(others), func(i, j int) { others[i], others[j] = others[j], others[i] })
 	return others
 }
@@ -171,6 +170,12 @@ func (s *Script) Until(what string, done func() bool) { s.require(what, awaitTim
 // one if necessary. what completes the sentence "The bench waited for".
 func (s *Script) Await(what string, matches ...Match) (m *Message) {
 	s.Until(what, s.finder(&m, matches))
+	return m
+}
+
+// awaitElection is Await for a message that may take as long as an election.
+func (s *Script) awaitElection(what string, matches ...Match) (m *Message) {
+	s.require(what, electionTimeouts, s.finder(&m, matches))
 	return m
 }
 

@@ -107,18 +107,15 @@ const ignoredRequests = 3
 // its log could decide. It returns one such request.
 func (s *Script) awaitOpenRequests(candidate string, since Mark, voters int) (request *Message) {
 	asked, decided := map[string]int{}, map[string]bool{}
-	var last *Message
-	s.require("the voters to answer "+candidate, electionTimeouts, s.finder(&last, []Match{
-		After(since), func(m *Message) bool {
-			if m.From == candidate && m.Open {
-				if asked[m.To]++; asked[m.To] > ignoredRequests {
-					request, decided[m.To] = m, true
-				}
-			} else if m.To == candidate && m.Request != nil && m.Request.Open {
-				request, decided[m.From] = m.Request, true
+	s.awaitElection("the voters to answer "+candidate, After(since), func(m *Message) bool {
+		if m.From == candidate && m.Open {
+			if asked[m.To]++; asked[m.To] > ignoredRequests {
+				request, decided[m.To] = m, true
 			}
-			return len(decided) >= voters
-		},
-	}))
+		} else if m.To == candidate && m.Request != nil && m.Request.Open {
+			request, decided[m.From] = m.Request, true
+		}
+		return len(decided) >= voters
+	})
 	return request
 }

@@ -83,8 +83,7 @@ func (v *view) sent(m *Message) {
 	if link := [2]string{m.To, m.From}; v.unanswered[link] == m.Request {
 		delete(v.unanswered, link)
 	}
-	isPreVote := m.Kind == raftmsg.PreVote || m.Kind == raftmsg.PreVoteReply
-	if m.Native || !isPreVote {
+	if m.Native || !m.Kind.IsPreVote() {
 		from.term, v.highest = m.Term, max(v.highest, m.Term) // others may name a future term
 	}
 	switch m.Kind {
