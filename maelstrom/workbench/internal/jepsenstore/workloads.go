@@ -72,11 +72,8 @@ func (f findings) examples(name string) (all list) {
 const maxExampleOps = 32
 
 // kinds returns the names of the anomalies as sorted keywords.
-func (f findings) kinds() (names list) {
-	for _, name := range slices.Sorted(maps.Keys(f.Counts)) {
-		names = append(names, literal(":"+name))
-	}
-	return names
+func (f findings) kinds() list {
+	return list(keywords(slices.Collect(maps.Keys(f.Counts))))
 }
 
 // value returns the value of an operation's completion.

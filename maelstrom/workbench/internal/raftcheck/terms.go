@@ -8,7 +8,7 @@ import (
 
 // checkTerm checks the rules of §5.1 on a message that n sends.
 func (c *checker) checkTerm(n *node, m *message) {
-	if m.Kind == raftmsg.PreVote || m.Kind == raftmsg.PreVoteReply || m.Kind == raftmsg.Other {
+	if m.Kind.IsPreVote() || m.Kind == raftmsg.Other {
 		return // the term need not be the sender's
 	}
 	before := sort.Search(len(n.terms), func(i int) bool { return n.terms[i].sentAt >= m.since })
@@ -37,8 +37,7 @@ func (c *checker) compareTerms(n *node, earlier, m *message) {
 // noteTerm records the term of a reply to n. A granted pre-vote names a future term.
 func (n *node) noteTerm(m *message) {
 	isRefusedPreVote := m.Kind == raftmsg.PreVoteReply && !m.Granted
-	if m.Kind == raftmsg.VoteReply || m.Kind == raftmsg.AppendReply ||
-		m.Kind == raftmsg.SnapshotReply || isRefusedPreVote {
+	if m.Kind == raftmsg.VoteReply || m.Kind.IsFromFollower() || isRefusedPreVote {
 		n.toldTerm = max(n.toldTerm, m.Term)
 	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"maelraft/maelstrom/internal/base/printable"
 	"maelraft/maelstrom/workbench/internal/raftcheck"
+	"maelraft/maelstrom/workbench/members"
 )
 
 // This file says what a search without a finding has covered, and what it has not.
@@ -138,8 +139,7 @@ func (c Coverage) Line() string {
 	for _, g := range c.Gaps {
 		rules = append(rules, g.Rules...)
 	}
-	slices.Sort(rules)
-	switch rules = slices.Compact(rules); {
+	switch rules = members.SortedSet(rules); {
 	case len(rules) == 0:
 		return line
 	case len(rules) <= 2:

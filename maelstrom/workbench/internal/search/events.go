@@ -182,8 +182,7 @@ func (l *shownLog) turn(request *raftmsg.Message, sent []*raftmsg.Message, e *Ev
 // replyTo returns the message that accepts or rejects a leader's request, or nil.
 func replyTo(request *raftmsg.Message, sent []*raftmsg.Message) *raftmsg.Message {
 	for _, m := range sent {
-		isReply := m.Kind == raftmsg.AppendReply || m.Kind == raftmsg.SnapshotReply
-		if isReply && m.To == request.From && m.HasResult {
+		if m.Kind.IsFromFollower() && m.To == request.From && m.HasResult {
 			return m
 		}
 	}

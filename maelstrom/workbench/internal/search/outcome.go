@@ -8,6 +8,7 @@ import (
 	"maelraft/maelstrom/workbench/history"
 	"maelraft/maelstrom/workbench/internal/raftcheck"
 	"maelraft/maelstrom/workbench/internal/virtual"
+	"maelraft/maelstrom/workbench/members"
 )
 
 // Outcome is the result of a search. Its counts end with the cluster of the finding.
@@ -75,15 +76,11 @@ func (t *tally) add(p played) {
 		t.off = withGap(t.off, g)
 	}
 	checked := checkedRules(p.result.Raft)
-	t.Checked = append(t.Checked, checked...)
-	slices.Sort(t.Checked)
-	t.Checked = slices.Compact(t.Checked)
+	t.Checked = members.SortedSet(t.Checked, checked)
 	if t.Clusters == 1 || len(checked) > len(checkedRules(t.fullest)) {
 		t.fullest = p.result.Raft
 	}
-	if t.undecided == "" {
-		t.undecided = whyUndecided(p.result)
-	}
+	t.undecided = cmp.Or(t.undecided, whyUndecided(p.result))
 }
 
 func (t *tally) addOperations(ops []*history.Op) {

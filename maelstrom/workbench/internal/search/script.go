@@ -1,9 +1,8 @@
 package search
 
 import (
-	"slices"
-
 	"maelraft/maelstrom/workbench/internal/virtual"
+	"maelraft/maelstrom/workbench/members"
 )
 
 // maxRounds limits the timers that a script fires while it waits for one result.
@@ -33,8 +32,7 @@ func (s *script) heartbeat(leader string) {
 
 // other returns a random node that is not one of the given ones.
 func (s *script) other(nodes ...string) string {
-	isGiven := func(node string) bool { return slices.Contains(nodes, node) }
-	others := slices.DeleteFunc(slices.Clone(s.nodes), isGiven)
+	others := members.Without(s.nodes, nodes)
 	return others[s.random.IntN(len(others))]
 }
 

@@ -36,7 +36,7 @@ func (n *narrator) compaction(t Turn) (all []string) {
 
 // answersSnapshot reports whether a message is the reply to a snapshot that arrived in this turn.
 func (t Turn) answersSnapshot(m *virtual.Message) bool {
-	isReply := m.Raft.Kind == raftmsg.SnapshotReply || m.Raft.Kind == raftmsg.AppendReply
+	isReply := m.Raft.Kind.IsFromFollower()
 	return isReply && t.In != nil && t.In.Raft.Kind == raftmsg.InstallSnapshot && m.Dest == t.In.Src
 }
 

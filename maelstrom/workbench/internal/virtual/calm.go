@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"maelraft/maelstrom/workbench/members"
 )
 
 // The rules of progress. Each stage of the calm phase has its own, so that shrinking keeps to one
@@ -68,7 +70,7 @@ const maxTimeout = 24 * 3600e6
 func (c *Calm) validate(nodes []string) error {
 	isUnknown := func(node string) bool { return !slices.Contains(nodes, node) }
 	isOther := func(k Kind) bool { return k != Read && k != Write }
-	distinct := len(slices.Compact(slices.Sorted(slices.Values(c.Running))))
+	distinct := len(members.SortedSet(c.Running))
 	switch {
 	case slices.ContainsFunc(c.Running, isUnknown), distinct < len(c.Running),
 		2*distinct <= len(nodes):
@@ -86,8 +88,7 @@ func (c *Calm) validate(nodes []string) error {
 
 // Down returns the nodes that do not run.
 func (c *Calm) Down(nodes []string) []string {
-	runs := func(node string) bool { return slices.Contains(c.Running, node) }
-	return slices.DeleteFunc(slices.Clone(nodes), runs)
+	return members.Without(nodes, c.Running)
 }
 
 // DescribeCalm returns the cluster's calm phase as a step of a story. The cluster must have one.
