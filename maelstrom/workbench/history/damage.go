@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+
+	"maelraft/maelstrom/internal/base/printable"
 )
 
 // A history can be damaged in two ways. If events contradict each other, or are missing or changed
@@ -70,10 +72,7 @@ var needsFinalReads = map[string]bool{
 
 // neverCompleted describes n operations that have an invocation but no completion.
 func neverCompleted(n int) string {
-	if n == 1 {
-		return "1 operation never completed"
-	}
-	return fmt.Sprintf("%d operations never completed", n)
+	return printable.Count(n, "operation", "operations") + " never completed"
 }
 
 // lacksHeader reports whether the bench wrote e, but the bench's header line is missing.

@@ -44,12 +44,8 @@ func isEDNName(text string) bool {
 		text[0] == '\'' || isEDNDelimiter(text[0]) {
 		return false
 	}
-	for _, r := range text {
-		if strings.ContainsRune("`~@^", r) || !unicode.IsPrint(r) {
-			return false
-		}
-	}
-	return true
+	isIllegal := func(r rune) bool { return strings.ContainsRune("`~@^", r) || !unicode.IsPrint(r) }
+	return !strings.ContainsFunc(text, isIllegal)
 }
 
 // ednChars are the characters that have names.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"sync"
 
 	"maelraft/internal/size"
@@ -48,9 +49,7 @@ func (c *Client) Ask(ctx context.Context, dest, kind string, fields map[string]a
 // Send is the first half of Ask: it queues the request and returns.
 func (c *Client) Send(dest, kind string, fields map[string]any) error {
 	body := map[string]any{"type": kind, "msg_id": c.lastID + 1}
-	for name, value := range fields {
-		body[name] = value
-	}
+	maps.Copy(body, fields)
 	text, err := json.Marshal(body)
 	if err != nil {
 		return err

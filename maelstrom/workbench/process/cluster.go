@@ -1,6 +1,7 @@
 package process
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -245,10 +246,7 @@ func (c *Cluster) SetWeather(w network.Weather) { c.Net.SetWeather(w) }
 func (c *Cluster) exitError(ctx context.Context, p *process) error {
 	var err error
 	p.watch(func(e error) { err = e })
-	if err == nil {
-		err = context.Cause(ctx)
-	}
-	return err
+	return cmp.Or(err, context.Cause(ctx))
 }
 
 // Stop kills all nodes and waits for every goroutine of the cluster.

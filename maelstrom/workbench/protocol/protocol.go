@@ -281,15 +281,7 @@ func AsString(raw json.RawMessage) (string, bool) {
 // isInteger reports whether raw is a JSON number without fraction or exponent.
 func isInteger(raw json.RawMessage) bool {
 	digits := bytes.TrimPrefix(raw, []byte("-"))
-	if len(digits) == 0 {
-		return false
-	}
-	for _, c := range digits {
-		if c < '0' || c > '9' {
-			return false
-		}
-	}
-	return true
+	return len(digits) > 0 && len(bytes.TrimLeft(digits, "0123456789")) == 0
 }
 
 // AsInt returns raw as an int64 if it is a JSON integer that fits one.

@@ -26,9 +26,7 @@ type Options struct {
 
 // New returns the services by the names under which nodes reach them.
 func New(o Options) map[string]*Service {
-	if o.MaxBytes == 0 {
-		o.MaxBytes = 128 << 20
-	}
+	o.MaxBytes = cmp.Or(o.MaxBytes, 128<<20)
 	stores := map[string]store{
 		"lin-kv":  newStates(1, o),
 		"seq-kv":  newStates(32, o),
