@@ -43,9 +43,7 @@ func otherFields(event []byte) string {
 // eachField calls visit with the name and the JSON of each of the event's other fields.
 func (e *lineEvent) eachField(visit func(name, value string)) {
 	gjson.Parse(e.fields).ForEach(func(name, value gjson.Result) bool {
-		if e.fields != "" {
-			visit(name.Str, value.Raw)
-		}
+		visit(name.Str, value.Raw)
 		return true
 	})
 }

@@ -218,14 +218,12 @@ func (e journalEntry) appendLine(line []byte, start time.Duration) []byte {
 	switch e.fate {
 	case FateReceived:
 		line = append(line, `,"received_ns":`...)
-		line = strconv.AppendInt(line, int64(e.at-start), 10)
 	case FateDropped:
 		line = append(line, `,"dropped_ns":`...)
-		line = strconv.AppendInt(line, int64(e.at-start), 10)
 	default:
 		line = append(line, `,"lost_ns":`...)
-		line = strconv.AppendInt(line, int64(e.at-start), 10)
 	}
+	line = strconv.AppendInt(line, int64(e.at-start), 10)
 	if e.message.Age > 0 {
 		line = fmt.Appendf(line, `,"age":%d`, e.message.Age)
 	}

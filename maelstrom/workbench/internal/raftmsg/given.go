@@ -153,10 +153,7 @@ func unknownMeaning(name, meaning string) error {
 
 // entryField returns the meaning of a member of an entry.
 func (n *Names) entryField(name string) field {
-	given, ok := n.fields[name]
-	if !ok {
-		return lookUp(fields, name)
-	}
+	given := n.fields[name]
 	for _, f := range [...]field{fieldTerm, fieldCommand, fieldIgnored} {
 		if slices.Contains(given, f) {
 			return f
