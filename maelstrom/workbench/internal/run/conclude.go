@@ -98,7 +98,7 @@ func (b *bench) abort(err error) (judge.Result, error) {
 	return r, err
 }
 
-// concludeBusy ends a test after an error that mayBeStarvation accepts. The verdict is unknown,
+// concludeBusy ends a test after an error that MayBeStarvation accepts. The verdict is unknown,
 // unless the load has started and its history has a safety anomaly.
 func (b *bench) concludeBusy(ctx context.Context, err error) (judge.Result, error) {
 	if b.End > 0 {
@@ -121,8 +121,11 @@ func (b *bench) concludeUnstarted(err error) judge.Result {
 	return r
 }
 
-// measure returns a result without verdicts.
+// measure completes the evidence, and returns a result without verdicts.
 func (b *bench) measure() judge.Result {
+	if b.Facts = b.facts(); b.machine.Ended != nil {
+		b.machine.Ended(&b.Evidence)
+	}
 	t, facts := b.Test, b.Facts
 	r := judge.Result{
 		Test: t, Options: t.Output.Options(facts.ElectionTimeout), Challenge: t.Caller.Challenge,

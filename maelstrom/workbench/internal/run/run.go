@@ -151,9 +151,6 @@ func (b *bench) run(ctx context.Context) (_ judge.Result, err error) {
 	b.findSlowLoop() // the history ends here
 	b.dir.Record(store.HistoryFile, file.Close())
 	b.History = b.load.History()
-	if b.Facts = b.facts(); b.machine.Ended != nil {
-		b.machine.Ended(&b.Evidence)
-	}
 	defer b.out.Clear()
 	defer b.dir.Warn(b.out) // the report may have filled the disk, in jepsen.log
 	return b.finish(ctx, err)
