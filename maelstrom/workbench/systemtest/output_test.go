@@ -89,3 +89,11 @@ func TestShortScreenKeepsTheWrongOperation(t *testing.T) {
 		}
 	}
 }
+
+func TestWarnsAboutARelativePathThatTheTestCreates(t *testing.T) {
+	t.Chdir(t.TempDir())
+	o := toyOptions(t, 0.1).With(Flags{Store: "store", NodeArgs: []string{"store"}})
+	if _, text, _ := run(t, "none", o); !strings.Contains(text, "will not find store there") {
+		t.Error(text)
+	}
+}

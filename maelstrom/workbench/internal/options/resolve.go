@@ -62,7 +62,7 @@ func (o Request) describe(cluster []*transport.Remote) spec.Test {
 			SafetyOnly: o.judgesSafetyOnly(),
 		},
 		Output: spec.Output{
-			Store: o.Store, Quiet: o.Quiet, Warnings: o.warnings(),
+			Store: o.Store, Quiet: o.Quiet, Warnings: o.warnings,
 			LogStderr: o.LogStderr, LogNetSend: o.LogNetSend, LogNetRecv: o.LogNetRecv,
 			LogLimit: int64(o.LogLimit) << 20, MessagesLimit: o.MessagesLimit,
 			Options: o.returned, PlanCommand: o.planCommand(),

@@ -225,7 +225,7 @@ func (b *bench) header() {
 	for _, line := range h.Conditions {
 		b.out.Say("  %s", line)
 	}
-	for _, warning := range b.Test.Output.Warnings {
+	for _, warning := range b.Test.Output.Warnings() {
 		b.out.Warn(warning)
 	}
 }

@@ -15,6 +15,7 @@ import (
 )
 
 // Test is the description of a test. The manual explains the flags after which fields are named.
+// The comments hold for a request that has been resolved, and not only previewed.
 type Test struct {
 	Seed   uint64 // never 0
 	Nodes  Nodes
@@ -101,7 +102,8 @@ type Output struct {
 	MessagesLimit                            int   // in MiB; 0 keeps no messages
 	// Header opens the output and the report. A terminal gets BriefHeader.
 	Header, BriefHeader Header
-	Warnings            []string // about suspect arguments for the nodes
+	// Warnings describes suspect arguments for the nodes, which may name the store once it exists.
+	Warnings func() []string
 	// Options returns the user's flags for results.json, with the election timeout that was in
 	// effect.
 	Options func(electionTimeout time.Duration) any
