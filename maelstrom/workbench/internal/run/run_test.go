@@ -1,8 +1,11 @@
 package run
 
 import (
+	"errors"
+	"strings"
 	"testing"
 
+	"maelraft/maelstrom/cli"
 	"maelraft/maelstrom/workbench/internal/judge"
 	"maelraft/maelstrom/workbench/internal/options"
 	"maelraft/maelstrom/workbench/load"
@@ -11,8 +14,13 @@ import (
 // Transactions end with the load. Kafka and lin-kv are scheduled as in Maelstrom.
 func TestMaelstromFinalOperations(t *testing.T) {
 	for _, name := range []string{"txn-list-append", "txn-rw-register", "kafka", "lin-kv"} {
-		o := options.Request{Flags: options.Default()}
-		o.Workload, o.Added.AsMaelstrom = name, true
+		var flags options.MaelstromFlags
+		line := strings.Fields("--bin node --node-count 1 --concurrency 2 -w " + name)
+		_, err := cli.NewParser("test", &flags).Parse(line)
+		o, refusal := flags.Request()
+		if err = errors.Join(err, refusal); err != nil {
+			t.Fatal(err)
+		}
 		b := &bench{Evidence: judge.Evidence{Test: o.Preview()}}
 		b.workload = b.Test.Load.New()
 		w := b.loadWorkload()

@@ -256,7 +256,7 @@ func TestChallengeBaselineComesFromStore(t *testing.T) {
 		r := judge.Result{Challenge: o.Added.Challenge}
 		r.Official, r.Strict, r.Verdict = checker.Valid, checker.Valid, checker.Valid
 		r.Figures.Operations.Total, r.Figures.ServersPerInvocation, r.Figures.OKShare = 1, needed, 1
-		if r.Challenge == "5b" { // a leniency does not keep a test from being the baseline
+		if needed == 6 { // a leniency does not keep a test from being the baseline
 			r.Conclude(report.Causes{{
 				Subject:  subject.Of(subject.Leniency, "held-message"),
 				Official: checker.Unknown, Strict: checker.Valid,
@@ -280,6 +280,8 @@ func TestChallengeBaselineComesFromStore(t *testing.T) {
 		{"5b", 8, "ok      messages per operation: 8\n"},
 		{"5c", 7, "ok      messages per operation: 7; the target is below the 8 of 5b\n"},
 		{"5c", 8, "MISSED  messages per operation: 8; the target is below the 8 of 5b\n"},
+		{"5b", 6, "ok      messages per operation: 6\n"},
+		{"5c", 8, "MISSED  messages per operation: 8; the target is below the 6 of 5b\n"},
 	} {
 		needed = c.needed
 		out := &bytes.Buffer{}

@@ -3,6 +3,7 @@ package series
 import (
 	"bytes"
 	"errors"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -149,7 +150,8 @@ func TestCourseOnlyMentionsTheSixthStageAfterAPass(t *testing.T) {
 
 func TestSnapshotStageAdvisesOnARetry(t *testing.T) {
 	g, out := takeSnapshotStage(t, 1, raftDir+"retries.py", "--bug", "result-not-kept")
-	if g.Passed || len(g.Hints) != 1 || !strings.Contains(g.Hints[0], "See point 10 of") {
+	advice := regexp.MustCompile(`^A node repeated a request .* See point 10 of '[^']+'\.$`)
+	if g.Passed || len(g.Hints) != 1 || !advice.MatchString(g.Hints[0]) {
 		t.Errorf("hints %q:\n%s", g.Hints, out)
 	}
 	if !strings.Contains(course.Page(g.Name), "\n10. Optional") {

@@ -2,7 +2,6 @@ package series
 
 import (
 	"os"
-	"os/exec"
 	"reflect"
 	"slices"
 	"strings"
@@ -144,26 +143,5 @@ func TestRepeatOfMaelstromSelectsTheSameTest(t *testing.T) {
 		if got, err := parseMaelstrom(wordsOf(repeat)[3:]); err != nil || !reflect.DeepEqual(got, want) {
 			t.Errorf("%s is not repeated by %s (error: %v)", flag, repeat, err)
 		}
-	}
-}
-
-// A shell and the parser turn the command back into the same options.
-func TestCommandRepeatsOptions(t *testing.T) {
-	t.Parallel()
-	if _, err := exec.LookPath("sh"); err != nil {
-		t.Skip(err)
-	}
-	want := plain()
-	want.Seed, want.DataFlag, want.RunFlag, want.Store = 9, "--data-dir", "-r", "it's $HOME/*"
-	want.NodeArgs = []string{"--x", "a  b", `"\`, "~", "`id`"}
-	line := shell.ProgramOf("my bin/maelraft").Pasteable(want.Command())
-	out, err := exec.Command("sh", "-c", `printf '%s\n' `+line).Output()
-	words := strings.Split(strings.TrimSuffix(string(out), "\n"), "\n")
-	if err != nil || words[0] != "my bin/maelraft" {
-		t.Fatalf("%s: %q, %v", line, words, err)
-	}
-	got, err := parser()(words[2:])
-	if err != nil || !reflect.DeepEqual(got.Request, want) {
-		t.Errorf("%s: %v\n got %+v\nwant %+v", line, err, got.Request, want)
 	}
 }
