@@ -22,7 +22,7 @@ const (
 // with errors.As.
 type CrashError = process.CrashError
 
-// Result is the outcome of one test.
+// Result is the outcome of one test. [report.Result] has its verdicts, findings and figures.
 type Result struct {
 	report.Result
 	// Options are those of the test, with the seed that was used.

@@ -27,7 +27,7 @@ type OptionError = members.OptionError
 
 // Validate returns a one-line error for the first invalid option. It checks Bin only if it is set.
 // It checks the plan of NemesisPlan, unless that is in a pipe.
-func (o Options) Validate() error { return options.Validate(options.Flags(o)) }
+func (o Options) Validate() error { return options.ValidateOptions(options.Flags(o)) }
 
 // Kills reports whether nodes are killed and restarted, in which case they need data directories.
 // It is true for a plan in a pipe, which may have kills.

@@ -68,7 +68,7 @@ func (e *Evidence) Judge(r *report.Result, checked checker.Result) {
 }
 
 // GiveUp is Judge for a test that Failure has left without a verdict. That is unknown, even if the
-// messages so far break rules of Raft. saturated means that the CPUs were, since the test started.
+// messages so far break rules of Raft. saturated means that no CPU was idle during the test.
 func (e *Evidence) GiveUp(r *report.Result, saturated bool) {
 	e.summarize(r)
 	r.Checked.Official.Verdict, r.Checked.Strict.Verdict = checker.Unknown, checker.Unknown

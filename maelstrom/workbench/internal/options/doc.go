@@ -3,7 +3,6 @@
 // A [Request] has the user's [Flags], and the [Additions] of a series or of the Maelstrom mode.
 // [Request.Resolve] validates it, reads its files, and returns a [spec.Test].
 //
-// To add a flag, add a field to Flags, check it in validate.go, and turn it into a field of
-// spec.Test in resolve.go. Then name it in a group of the help, in usage.go of package workbench.
-// The command that repeats a test includes it without a further change.
+// [NewRequest], [ValidateOptions], [Flags.Redirect] and [Flags.KeepPlan] serve only the released
+// type workbench.Options. docs/architecture.md says how to add a flag.
 package options

@@ -126,8 +126,8 @@ func (o Request) checkPlanned(l faultplan.Line, nodes []string) error {
 	return l.CheckNodes(nodes)
 }
 
-// WithStoredPlan returns the request that repeats a test. It names the test's own copy of the plan,
-// because the user may edit the original.
+// WithStoredPlan returns the request that repeats a test. It names the file stored, the test's own
+// copy of the plan, because the user may edit the original.
 func (o Request) WithStoredPlan(stored string) Request {
 	if info, err := os.Stat(stored); o.NemesisPlan != "" && err == nil &&
 		info.Size() == int64(len(o.plan.Text)) { // the disk may have been full

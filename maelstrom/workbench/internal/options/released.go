@@ -11,7 +11,7 @@ type carried struct {
 	validate *func(Flags) error
 }
 
-// NewRequest returns the request that released options stand for.
+// NewRequest returns the request that a value of workbench.Options stands for.
 func NewRequest(f Flags) Request {
 	plan := f.carried.plan
 	f.carried = carried{}
@@ -28,7 +28,8 @@ func (o Request) returned(electionTimeout time.Duration) any {
 	return o.Flags
 }
 
-// Redirect makes [Validate] call another function, for these flags and their copies. nil ends that.
+// Redirect makes [ValidateOptions] call another function, for these flags and their copies. nil
+// ends that. The hooks of workbench.TestCommand use it while kong parses.
 func (f *Flags) Redirect(validate func(Flags) error) {
 	if f.carried.validate != nil {
 		*f.carried.validate, f.carried.validate = nil, nil
@@ -38,8 +39,8 @@ func (f *Flags) Redirect(validate func(Flags) error) {
 	}
 }
 
-// Validate is [Request.Validate] for released options, unless it is redirected.
-func Validate(f Flags) error {
+// ValidateOptions is [Request.Validate] for workbench.Options, unless it is redirected.
+func ValidateOptions(f Flags) error {
 	if validate := f.carried.validate; validate != nil && *validate != nil {
 		return (*validate)(f)
 	}

@@ -79,6 +79,7 @@ func playSchedule(
 }
 
 // Play plays a stored schedule on debugged, which is program or that program under a debugger.
+// The trials that find out what a finding needs run on program.
 func Play(ctx context.Context, program, debugged virtual.Config, s virtual.Schedule) (*Run, error) {
 	r, err := playSchedule(ctx, debugged, s)
 	if err == nil {

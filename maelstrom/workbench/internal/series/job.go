@@ -23,7 +23,7 @@ type Job struct {
 	// Challenge, Seeds and Parallel are the flags of these names.
 	Challenge, Seeds string
 	Parallel         int
-	// Runner runs each test. It is [Test], except in the tests of the bench.
+	// Runner runs each test. It is required, and is [Test] except in the tests of the bench.
 	Runner Runner
 }
 
