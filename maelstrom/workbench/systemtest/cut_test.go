@@ -26,7 +26,7 @@ func cutsOf(t *testing.T, o Request) (r Result, cuts []string, finalRead time.Du
 			cuts = append(cuts, fmt.Sprint(n.Time.Round(time.Second), " ", n.F))
 		}
 	}
-	return r, cuts, inPhase(h.Ops, history.Final)[0].Invoked.Time
+	return r, cuts, judge.InPhase(h.Ops, history.Final)[0].Invoked.Time
 }
 
 func TestChallengeEndsWithACut(t *testing.T) {

@@ -6,14 +6,12 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"slices"
 	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"maelraft/internal/testseed"
-	"maelraft/maelstrom/workbench/history"
 	"maelraft/maelstrom/workbench/internal/inprocess"
 	"maelraft/maelstrom/workbench/internal/judge"
 	"maelraft/maelstrom/workbench/internal/options"
@@ -169,9 +167,4 @@ func (g *gate) close(closed bool) {
 	defer g.mu.Unlock()
 	g.closed = closed
 	g.opened.Broadcast()
-}
-
-// inPhase returns the operations of a phase.
-func inPhase(ops []*history.Op, phase history.Phase) []*history.Op {
-	return slices.DeleteFunc(slices.Clone(ops), func(o *history.Op) bool { return o.Phase != phase })
 }

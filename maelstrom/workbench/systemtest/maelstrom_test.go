@@ -153,7 +153,7 @@ func TestMaelstromFinalReads(t *testing.T) {
 	var e *judge.Evidence
 	mustRun(t, "mute", o, keeping(&e))
 	reads := map[string]int{}
-	for _, op := range inPhase(e.History.Ops, history.Final) {
+	for _, op := range judge.InPhase(e.History.Ops, history.Final) {
 		reads[op.Node]++
 	}
 	if reads["n0"] != 2 || reads["n1"] != 1 {

@@ -20,6 +20,7 @@ import (
 	"maelraft/maelstrom/workbench/faults"
 	"maelraft/maelstrom/workbench/history"
 	"maelraft/maelstrom/workbench/internal/check"
+	"maelraft/maelstrom/workbench/internal/judge"
 	"maelraft/maelstrom/workbench/internal/options"
 	"maelraft/maelstrom/workbench/internal/resultfile"
 	"maelraft/maelstrom/workbench/internal/series"
@@ -186,7 +187,7 @@ func checkHistoryFile(t *testing.T, r Result) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if n := len(inPhase(h.Ops, history.Load)); n != r.Figures.Operations.Total || len(h.Nodes) != len(r.Test.Nodes.Names) {
+	if n := len(judge.InPhase(h.Ops, history.Load)); n != r.Figures.Operations.Total || len(h.Nodes) != len(r.Test.Nodes.Names) {
 		t.Errorf("%d of %d operations at %v", n, r.Figures.Operations.Total, h.Nodes)
 	}
 	if again := w.Check(h); again.Strict.Verdict != r.Checked.Strict.Verdict || again.Official.Verdict != r.Checked.Official.Verdict {

@@ -147,7 +147,7 @@ func (e *Evidence) applyRules(j judgment, r *report.Result, f *figures.Facts) {
 			"%d of %d final operations got no result, although all faults had ended; "+
 				"the first was %s",
 			n.Asked-n.Served, n.Asked, n.Unserved[0]))
-		j.showWith(mostTelling(unserved(inPhase(h.Ops, history.Final))), others)
+		j.showWith(mostTelling(unserved(InPhase(h.Ops, history.Final))), others)
 	}
 	r.Raft = e.checkRaft(&j, f.Net)
 	j.blameBusy(r.Busy, r.Quirks)
@@ -178,7 +178,7 @@ func (e *Evidence) distortsStats(violations []*protocol.Violation, h *history.Hi
 // judgeStats applies checkStats. A breach belongs to the load if the load alone shows one.
 func (e *Evidence) judgeStats(j *judgment, h *history.History) {
 	phase := Finishing
-	if checkStats(inPhase(h.Ops, history.Load)).Strict == checker.Invalid {
+	if checkStats(InPhase(h.Ops, history.Load)).Strict == checker.Invalid {
 		phase = Loading
 	}
 	c := checkStats(h.Ops)
@@ -236,6 +236,8 @@ func unserved(ops []*history.Op) []*history.Op {
 	return slices.DeleteFunc(slices.Clone(ops), (*history.Op).Served)
 }
 
-func inPhase(ops []*history.Op, phases ...history.Phase) []*history.Op {
-	return slices.DeleteFunc(slices.Clone(ops), func(o *history.Op) bool { return !slices.Contains(phases, o.Phase) })
+// InPhase returns the operations of a phase.
+func InPhase(ops []*history.Op, phase history.Phase) []*history.Op {
+	isOther := func(o *history.Op) bool { return o.Phase != phase }
+	return slices.DeleteFunc(slices.Clone(ops), isOther)
 }

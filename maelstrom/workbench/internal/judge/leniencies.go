@@ -25,7 +25,7 @@ func (e *Evidence) judgeLeniencies(j *judgment, h *history.History) {
 		j.addLeniency("late-reply", "a reply after the timeout was tolerated",
 			"Maelstrom silences a node that replies to a closed client")
 	}
-	if e.Test.Load.Ends && hasServedRetry(inPhase(h.Ops, history.Final)) {
+	if e.Test.Load.Ends && hasServedRetry(InPhase(h.Ops, history.Final)) {
 		j.addLeniency("retried-final", "a final operation was retried", "Maelstrom tries it once")
 	}
 	if e.AllMessages.Services["lww-kv"].Requests > 0 {

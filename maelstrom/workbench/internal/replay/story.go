@@ -77,12 +77,7 @@ func (r *Run) Outcome(brief bool) []string {
 // requests point to a snapshot. No message announces that a node has taken one.
 func (r *Run) UnseenSnapshot() []string {
 	const many = 8 // a threshold of 10 entries, less some no-ops
-	requests := 0
-	for _, a := range r.played {
-		if a.Do == virtual.Read || a.Do == virtual.Write || a.Do == virtual.CAS {
-			requests++
-		}
-	}
+	requests := countActions(r.played, virtual.Read, virtual.Write, virtual.CAS)
 	isSnapshot := func(m *virtual.Message) bool { return m.Raft.Kind == raftmsg.InstallSnapshot }
 	if requests < many || slices.ContainsFunc(r.cluster.Messages(), isSnapshot) {
 		return nil

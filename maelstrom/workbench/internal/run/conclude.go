@@ -206,9 +206,9 @@ func ruledOutModels(anomalies []string) (weakest, stronger []string) {
 
 // facts collects the raw data of the load phase.
 func (b *bench) facts() *figures.Facts {
-	t, notOfLoad := b.Test, func(o *history.Op) bool { return o.Phase != history.Load }
+	t := b.Test
 	f := &figures.Facts{
-		Nodes: t.Nodes.Names, Ops: slices.DeleteFunc(slices.Clone(b.History.Ops), notOfLoad),
+		Nodes: t.Nodes.Names, Ops: judge.InPhase(b.History.Ops, history.Load),
 		End: b.End, Samples: b.board.All(), Late: &clock.Lateness{}, Latency: t.Faults.Delay.Mean,
 		ChangesMembers: t.Faults.Has(faults.Members), Patience: t.Load.ReplyTimeout,
 		ElectionTimeout: t.Nodes.ElectionTimeout, Phases: []faults.Phase{{}},
