@@ -126,20 +126,24 @@ func judgeJepsenRun(s judge.Stored, dir string, t recordedTest) (_ report.Causes
 			fmt.Sprintf("--availability %s is taken from %s", t.Availability, t.optionsFrom))
 	}
 	stored, err := browse.ReadJepsenResults(filepath.Join(dir, jepsenResultsFile))
-	switch {
-	case errors.Is(err, fs.ErrNotExist):
+	hasNoResults := errors.Is(err, fs.ErrNotExist)
+	if hasNoResults {
 		if crash := findNodeCrash(log); crash != "" {
 			s.Crash = jepsenLogFile + " says: " + crash
 		}
+	}
+	causes := s.Causes()
+	switch {
+	case hasNoResults:
 	case err != nil:
 		h.Remarks = append(h.Remarks, fmt.Sprintf("%s cannot be read: %v", jepsenResultsFile, err))
 	case int64(len(h.Ops)) < stored.Operations: // its verdict is that of another history
-	case stored.Verdict != s.Causes().Verdict(true):
+	case stored.Verdict != causes.Verdict(true):
 		remark := fmt.Sprintf("the verdict in %s is %s", jepsenResultsFile, stored.Verdict)
 		parts := append([]string{remark}, stored.Reasons...)
 		h.Remarks = append(h.Remarks, strings.Join(parts, "; "))
 	}
-	return s.Causes(), nil
+	return causes, nil
 }
 
 // nodeCrash matches Maelstrom's report of a node that exited during the test.

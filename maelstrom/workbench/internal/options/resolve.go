@@ -65,7 +65,7 @@ func (o Request) describe(cluster []*transport.Remote) spec.Test {
 			Store: o.Store, Quiet: o.Quiet, Warnings: o.warnings,
 			LogStderr: o.LogStderr, LogNetSend: o.LogNetSend, LogNetRecv: o.LogNetRecv,
 			LogLimit: int64(o.LogLimit) << 20, MessagesLimit: o.MessagesLimit,
-			Options: o.returned, PlanCommand: o.planCommand(),
+			Options: o.returned, PlanCommand: o.planCommand,
 			Command: func(planCopy string) string { return o.WithStoredPlan(planCopy).Command() },
 		},
 	}

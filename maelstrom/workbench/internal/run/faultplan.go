@@ -26,7 +26,7 @@ func (b *bench) drawnPlan() string {
 	drawn := strings.Join(b.Test.Faults.Drawn, ",")
 	lines := []string{
 		"# The faults of --nemesis " + drawn + ". To play a copy of this file:",
-		"# " + printable.Line(b.Test.Output.PlanCommand),
+		"# " + printable.Line(b.Test.Output.PlanCommand()),
 		faultplan.Heading,
 	}
 	lines = append(lines, b.nemesis.Drawn()...)

@@ -109,8 +109,8 @@ type Output struct {
 	Options func(electionTimeout time.Duration) any
 	// Command returns the command that repeats the test, which has stored its plan in planCopy.
 	Command func(planCopy string) string
-	// PlanCommand is the command that plays the stored plan in place of the drawn faults.
-	PlanCommand string
+	// PlanCommand returns the command that plays the stored plan in place of the drawn faults.
+	PlanCommand func() string
 }
 
 // Header names a test, and states its conditions, one topic per line.
