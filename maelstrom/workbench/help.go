@@ -148,7 +148,8 @@ func writeWorkload(b *strings.Builder, name string) error {
 	fmt.Fprintf(b, "  %s --bin PROGRAM\n", test)
 	for _, c := range series.Challenges() {
 		if c.Workload == name {
-			fmt.Fprintf(b, "  maelraft test --challenge %-2s --bin PROGRAM    # %s\n", c.Name, c.About)
+			fmt.Fprintf(b, "  maelraft test --challenge %-2s --bin PROGRAM    # %s\n", c.Name,
+				c.About)
 		}
 	}
 	return nil

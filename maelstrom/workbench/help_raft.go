@@ -136,7 +136,8 @@ func writeStages(b *strings.Builder, name string) {
 func writeCourse(b *strings.Builder, stages []course.Stage) {
 	name := course.Name
 	if len(stages) > 1 {
-		fmt.Fprintf(b, "%s: a graded course in %d stages. 'maelraft help STAGE' has each assignment.\n\n", name, len(stages))
+		fmt.Fprintf(b, "%s: a graded course in %d stages. 'maelraft help STAGE' has each "+
+			"assignment.\n\n", name, len(stages))
 		for _, s := range stages {
 			fmt.Fprintf(b, "  %-16s  %s\n", s.Name, s.About)
 		}
@@ -146,7 +147,8 @@ func writeCourse(b *strings.Builder, stages []course.Stage) {
 	} else {
 		s := stages[0]
 		name = s.Name
-		fmt.Fprintf(b, "%s: %s. Stage %d of the course; see 'maelraft help raft'.\n\n", name, s.About, s.Number())
+		fmt.Fprintf(b, "%s: %s. Stage %d of the course; see 'maelraft help raft'.\n\n", name,
+			s.About, s.Number())
 		fmt.Fprintf(b, "%s\nTo pass\n\n", course.Page(name))
 		series.Requirements(s, func(label, text string) { labeled(b, label, text) })
 	}

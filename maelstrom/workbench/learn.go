@@ -61,5 +61,8 @@ func findLesson(name string) (course.Lesson, error) {
 		names = append(names, l.Name)
 	}
 	why := "unknown lesson" + suggest.DidYouMean(name, names)
-	return lesson, &OptionError{Option: "learn " + name, Why: why + "; the lessons are " + strings.Join(names, ", ")}
+	return lesson, &OptionError{
+		Option: "learn " + name,
+		Why:    why + "; the lessons are " + strings.Join(names, ", "),
+	}
 }

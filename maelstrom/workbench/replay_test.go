@@ -47,7 +47,8 @@ func TestStackTraceLeavesTheStoryOnTheScreen(t *testing.T) {
 				t.Fatal(err)
 			}
 			text := out.String()
-			if !strings.Contains(text, "oops") || strings.Contains(text, "Traceback") != c.hasTrace {
+			if !strings.Contains(text, "oops") ||
+				strings.Contains(text, "Traceback") != c.hasTrace {
 				t.Errorf("got\n%s", text)
 			}
 		})

@@ -43,7 +43,8 @@ func TestHelpOnScenariosAndRules(t *testing.T) {
 			t.Errorf("the scenario %s has no description", name)
 		}
 	}
-	for _, name := range slices.Concat(scenario.Names(), raftcheck.RuleNames(), []string{"one-vote-per-term"}) {
+	for _, name := range slices.Concat(scenario.Names(), raftcheck.RuleNames(),
+		[]string{"one-vote-per-term"}) {
 		var b strings.Builder
 		if err := WriteHelp(&b, name); err != nil || !strings.HasPrefix(b.String(), name+": a ") {
 			t.Errorf("help %s: %v, %s", name, err, &b)

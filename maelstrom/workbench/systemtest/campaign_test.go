@@ -36,7 +36,8 @@ func TestCampaignExitCodes(t *testing.T) {
 	t.Parallel()
 	const outputFile = "output.txt"
 	for defects, want := range map[string]int{
-		"none none none": exit.Valid, "none exit-0 none": exit.Crashed, "garbage exit-0 none": exit.Invalid,
+		"none none none": exit.Valid, "none exit-0 none": exit.Crashed,
+		"garbage exit-0 none": exit.Invalid,
 	} {
 		doc, text := toyCampaign(t, defects, time.Hour)
 		tests := doc.Stages[0].Tests

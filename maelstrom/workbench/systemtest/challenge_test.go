@@ -53,15 +53,18 @@ func TestReportCard(t *testing.T) {
 	}
 	lines = lines[1:]
 	_, answer, _ := strings.Cut(x.text, "\nResult: INVALID in --challenge 3a\n")
-	if code != exit.Invalid || err != nil || lines[len(challenges)] != "" || !strings.Contains(answer, "3 of 14 passed") {
+	if code != exit.Invalid || err != nil || lines[len(challenges)] != "" ||
+		!strings.Contains(answer, "3 of 14 passed") {
 		t.Fatalf("exit code %d, %v:\n%s", code, err, x.text)
 	}
 	for i, c := range challenges {
 		ends := strings.HasSuffix(lines[i], " passed")
 		if c.Name == "4" { // the toy does not answer during a partition
-			ends = strings.Contains(lines[i], " passed; ") && strings.HasSuffix(lines[i], "timed out.")
+			ends = strings.Contains(lines[i], " passed; ") &&
+				strings.HasSuffix(lines[i], "timed out.")
 		}
-		if can := slices.Contains([]string{"1", "2", "4"}, c.Name); !strings.HasPrefix(lines[i], c.Name+" ") || ends != can || !can && !strings.Contains(lines[i], "NOT PASSED: ") {
+		if can := slices.Contains([]string{"1", "2", "4"}, c.Name); !strings.HasPrefix(lines[i],
+			c.Name+" ") || ends != can || !can && !strings.Contains(lines[i], "NOT PASSED: ") {
 			t.Errorf("%s", lines[i])
 		}
 	}
@@ -91,13 +94,15 @@ func TestJSONOfChallenge(t *testing.T) {
 	for name, wantCode := range map[string]int{"1": exit.Valid, "3a": exit.Invalid} {
 		x := take(t, name, toyOptions(t, 0.1), toys(t), "--time-limit")
 		doc := document(t, x.grades, x.err)
-		if passed := wantCode == exit.Valid; doc.Passed != passed || len(doc.Stages) != 1 || doc.Stages[0].Passed != passed {
+		if passed := wantCode == exit.Valid; doc.Passed != passed || len(doc.Stages) != 1 ||
+			doc.Stages[0].Passed != passed {
 			t.Fatalf("%s: %+v", name, doc)
 		}
 		if doc.Error == "" && doc.ExitCode != wantCode {
 			t.Errorf("%s: exit code %d, want %d", name, doc.ExitCode, wantCode)
 		}
-		if got := doc.Stages[0].Tests[0].Command; strings.Contains(got, "--election-timeout") || !strings.Contains(got, "--challenge "+name) {
+		if got := doc.Stages[0].Tests[0].Command; strings.Contains(got, "--election-timeout") ||
+			!strings.Contains(got, "--challenge "+name) {
 			t.Errorf("%s is repeated by %s", name, got)
 		}
 		if _, err := os.Stat(doc.Stages[0].Tests[0].Report); err != nil {

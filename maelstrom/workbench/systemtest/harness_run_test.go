@@ -93,7 +93,9 @@ func keeping(e **judge.Evidence) func(*machine) {
 }
 
 // runProcesses runs a test of toys as real processes.
-func runProcesses(ctx context.Context, t *testing.T, defect string, o Request) (Result, string, error) {
+func runProcesses(
+	ctx context.Context, t *testing.T, defect string, o Request,
+) (Result, string, error) {
 	t.Helper()
 	o.NodeArgs = []string{toyFlag, defect}
 	out, start := &bytes.Buffer{}, time.Now()

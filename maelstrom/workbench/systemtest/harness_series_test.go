@@ -108,7 +108,8 @@ func document(t *testing.T, stages series.Grades, err error) grades {
 		t.Fatal(err)
 	}
 	var doc grades
-	if err := json.Unmarshal(out.Bytes(), &doc); err != nil || strings.Contains(out.String(), ": null") {
+	if err := json.Unmarshal(out.Bytes(), &doc); err != nil ||
+		strings.Contains(out.String(), ": null") {
 		t.Fatalf("%v in %s", err, out)
 	}
 	return doc

@@ -84,7 +84,8 @@ func TestLeniencyWithholdsOnlyTheOfficialVerdict(t *testing.T) {
 		if len("  "+note) > 80 {
 			t.Errorf("%q needs two rows", note)
 		}
-		again, err := workbench.Check(t.Context(), workbench.CheckOptions{Files: []string{r.Store}}, io.Discard)
+		again, err := workbench.Check(t.Context(), workbench.CheckOptions{Files: []string{r.Store}},
+			io.Discard)
 		if err != nil || again.ExitCode() != 0 || again.Official != checker.Unknown {
 			t.Errorf("%s: check says %s and %s: %v", name, again.Verdict, again.Official, err)
 		}

@@ -93,10 +93,12 @@ func TestWorstFindingComesFirst(t *testing.T) {
 				Reasons  []string
 				Causes   report.Causes
 			}
-			if err := json.Unmarshal([]byte(readFile(t, r.Store, resultfile.Name)), &stored); err != nil {
+			if err := json.Unmarshal([]byte(readFile(t, r.Store, resultfile.Name)),
+				&stored); err != nil {
 				t.Fatal(err)
 			}
-			if got := gradeOf(t, r).Findings[0].Name; r.Findings[0].Anomaly != nil && got != c.first {
+			if got := gradeOf(t, r).Findings[0].Name; r.Findings[0].Anomaly != nil &&
+				got != c.first {
 				t.Errorf("--json starts with %s", got)
 			}
 			_, page, _ := strings.Cut(readFile(t, r.Store, report.PageFile), `<p class="meaning">`)

@@ -22,7 +22,8 @@ const twoLeaders = `{"id":1,"src":"n0","dest":"n2","sent_ns":1,"body":{"type":"a
 func TestNodeThatIsNoRaft(t *testing.T) {
 	o := toyOptions(t, 0.2)
 	r, text, err := run(t, "", o)
-	if err != nil || r.Verdict != checker.Valid || r.Raft != nil || strings.Contains(text, "Raft:") {
+	if err != nil || r.Verdict != checker.Valid || r.Raft != nil ||
+		strings.Contains(text, "Raft:") {
 		t.Fatal(err, text)
 	}
 	writeFile(t, r.Store, network.MessagesFile, twoLeaders)
@@ -38,7 +39,8 @@ func TestNodeThatIsNoRaft(t *testing.T) {
 
 	o.Raft = true
 	r, text, err = run(t, "", o)
-	if err != nil || r.Verdict != checker.Invalid || !strings.Contains(text, "recognizable Raft message") {
+	if err != nil || r.Verdict != checker.Invalid ||
+		!strings.Contains(text, "recognizable Raft message") {
 		t.Error(err, text)
 	}
 }

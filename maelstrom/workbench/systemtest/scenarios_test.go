@@ -185,7 +185,10 @@ func TestScenarioOptionsAreValidated(t *testing.T) {
 		"--workload lin-kv":       func(o *Request) { o.Workload = "echo" },
 		"--nemesis cannot":        func(o *Request) { o.Nemesis = "kill" },
 		"at least 3 nodes":        func(o *Request) { o.NodeCount = 2 },
-		"--cluster":               func(o *Request) { o.Bin, o.Cluster = "", []string{"a", "b", "c"} },
+		"--cluster": func(o *Request) {
+			o.Bin, o.Cluster = "",
+				[]string{"a", "b", "c"}
+		},
 	} {
 		o := scenarioOptions(t, "all", 1)
 		change(&o)

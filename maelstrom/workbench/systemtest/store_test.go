@@ -25,7 +25,8 @@ func TestFullStore(t *testing.T) {
 	t.Parallel()
 	o := toyOptions(t, 1)
 	r, text, err := run(t, "none", o, atStart(func(dir string) {
-		for _, name := range []string{resultfile.Name, "report.html"} { // a directory in its place makes the write fail
+		// A directory in its place makes the write fail.
+		for _, name := range []string{resultfile.Name, "report.html"} {
 			if err := os.Mkdir(filepath.Join(dir, name), 0o700); err != nil {
 				t.Fatal(err)
 			}
@@ -114,7 +115,8 @@ func TestBusyMachine(t *testing.T) {
 	o.Rate = 50
 	saturated := func(m *machine) { m.Saturated = true }
 	r, said, err := run(t, "hang", o, saturated)
-	if err != nil || r.Verdict != checker.Unknown || r.ViolationCount > 0 || !strings.Contains(r.Reasons[0], "fewer nodes") ||
+	if err != nil || r.Verdict != checker.Unknown || r.ViolationCount > 0 ||
+		!strings.Contains(r.Reasons[0], "fewer nodes") ||
 		!strings.Contains(said, "this machine had no idle CPU time") {
 		t.Errorf("%s %v %v", r.Verdict, r.Reasons, err)
 	}

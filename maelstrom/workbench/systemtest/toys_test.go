@@ -67,7 +67,8 @@ func TestToys(t *testing.T) {
 						want = c.official
 					}
 					if r.Strict != c.strict || r.Verdict != want {
-						t.Errorf("verdict %s, strictly %s, want %s, %s", r.Verdict, r.Strict, want, c.strict)
+						t.Errorf("verdict %s, strictly %s, want %s, %s", r.Verdict, r.Strict, want,
+							c.strict)
 					}
 					if !quirks && !strings.Contains(strings.Join(r.Reasons, "\n"), c.says) {
 						t.Errorf("reasons %q do not say %q", r.Reasons, c.says)
@@ -93,7 +94,8 @@ func TestHangIsInvalid(t *testing.T) {
 	o := toyOptions(t, 6.5)
 	o.Rate = 50
 	r, _, err := run(t, "hang", o)
-	if err != nil || r.Strict != checker.Invalid || r.Official != checker.Valid || !strings.Contains(r.Reasons[0], "answered nothing") {
+	if err != nil || r.Strict != checker.Invalid || r.Official != checker.Valid ||
+		!strings.Contains(r.Reasons[0], "answered nothing") {
 		t.Errorf("%v %v %v %v", r.Strict, r.Official, r.Reasons, err)
 	}
 }
@@ -101,7 +103,8 @@ func TestHangIsInvalid(t *testing.T) {
 func TestClosedStdoutIsInvalid(t *testing.T) {
 	t.Parallel()
 	r, _, err := runProcesses(t.Context(), t, "close-stdout", toyOptions(t, 600))
-	if err != nil || r.Strict != checker.Invalid || !strings.Contains(r.Reasons[0], "closed its stdout") {
+	if err != nil || r.Strict != checker.Invalid ||
+		!strings.Contains(r.Reasons[0], "closed its stdout") {
 		t.Errorf("%v %v %v", r.Strict, r.Reasons, err)
 	}
 }
@@ -114,9 +117,11 @@ func TestCrashes(t *testing.T) {
 			for _, quirks := range []bool{false, true} {
 				o := toyOptions(t, 600)
 				o.MaelstromQuirks = quirks
-				r, text, err := runProcesses(t.Context(), t, defect, o) // times out unless the crash ends the test
+				// Times out unless the crash ends the test.
+				r, text, err := runProcesses(t.Context(), t, defect, o)
 				crash := (*process.CrashError)(nil)
-				if !errors.As(err, &crash) || !strings.Contains(err.Error(), says) || !strings.Contains(crash.Last, `"type":`) {
+				if !errors.As(err, &crash) || !strings.Contains(err.Error(), says) ||
+					!strings.Contains(crash.Last, `"type":`) {
 					t.Fatalf("error %v", err)
 				}
 				if !strings.Contains(text, "\nResult: NO VERDICT\n") {
@@ -144,16 +149,19 @@ func TestPartitionedToy(t *testing.T) {
 		t.Fatalf("%v %v %v", r.Verdict, r.Reasons, err)
 	}
 	f := r.Figures
-	if !r.LeaderWatched || f.Outages.LeaderKnown == 0 || f.LatencyAtLeader["read"].Count == 0 || f.LatencyAtFollowers["read"].Count == 0 {
+	if !r.LeaderWatched || f.Outages.LeaderKnown == 0 || f.LatencyAtLeader["read"].Count == 0 ||
+		f.LatencyAtFollowers["read"].Count == 0 {
 		t.Errorf("leader was not seen: %+v", f.Outages)
 	}
-	if f.Messages.Dropped == 0 || f.UnknownOutcomes == 0 || f.Servable == f.Operations.Total || f.Servable == 0 {
+	if f.Messages.Dropped == 0 || f.UnknownOutcomes == 0 || f.Servable == f.Operations.Total ||
+		f.Servable == 0 {
 		t.Errorf("no effect of partitions: %+v", f)
 	}
 	if f.LatencyAtLeader["read"].P50 > f.LatencyAtFollowers["read"].P50 {
 		t.Error("a follower of this toy cannot be faster than its leader")
 	}
-	if !strings.Contains(text, "separated the leader from the majority") && f.Outages.LeaderLost > 0 {
+	if !strings.Contains(text, "separated the leader from the majority") &&
+		f.Outages.LeaderLost > 0 {
 		t.Error("the report does not mention outages")
 	}
 	checkStore(t, r)
@@ -164,7 +172,8 @@ func checkStore(t *testing.T, r Result) {
 	t.Helper()
 	var back workbench.Result
 	decode(t, readFile(t, r.Store, resultfile.Name), &back)
-	if back.Figures.Operations.Total != r.Figures.Operations.Total || back.Options.Seed != r.Seed || back.Begun.IsZero() {
+	if back.Figures.Operations.Total != r.Figures.Operations.Total || back.Options.Seed != r.Seed ||
+		back.Begun.IsZero() {
 		t.Error("results.json does not hold the result")
 	}
 	checkHistoryFile(t, r)
@@ -187,10 +196,12 @@ func checkHistoryFile(t *testing.T, r Result) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if n := len(judge.InPhase(h.Ops, history.Load)); n != r.Figures.Operations.Total || len(h.Nodes) != len(r.Test.Nodes.Names) {
+	if n := len(judge.InPhase(h.Ops, history.Load)); n != r.Figures.Operations.Total ||
+		len(h.Nodes) != len(r.Test.Nodes.Names) {
 		t.Errorf("%d of %d operations at %v", n, r.Figures.Operations.Total, h.Nodes)
 	}
-	if again := w.Check(h); again.Strict.Verdict != r.Checked.Strict.Verdict || again.Official.Verdict != r.Checked.Official.Verdict {
+	if again := w.Check(h); again.Strict.Verdict != r.Checked.Strict.Verdict ||
+		again.Official.Verdict != r.Checked.Official.Verdict {
 		t.Errorf("the file gets a different verdict: %+v", again)
 	}
 }
@@ -203,7 +214,8 @@ func TestLeaderCut(t *testing.T) {
 	if err != nil || r.Verdict != checker.Valid || text != report.LineValid+"\n" {
 		t.Fatalf("%v %v %v", r.Verdict, r.Reasons, err)
 	}
-	if out := r.Figures.Outages; out.Cuts != 5 || out.LeaderKnown != 5 || out.LeaderLost != 5 || out.NodesCutFromLeader != 10 {
+	if out := r.Figures.Outages; out.Cuts != 5 || out.LeaderKnown != 5 || out.LeaderLost != 5 ||
+		out.NodesCutFromLeader != 10 {
 		t.Errorf("%+v", out)
 	}
 }
@@ -258,7 +270,8 @@ func TestServices(t *testing.T) {
 		t.Fatalf("%v %v %v", r.Verdict, r.Reasons, err)
 	}
 	f := r.Figures
-	if used := f.Messages.Services["lin-tso"]; used.Requests != f.Operations.Total || f.Latency["generate"].P50 < 20 ||
+	if used := f.Messages.Services["lin-tso"]; used.Requests != f.Operations.Total ||
+		f.Latency["generate"].P50 < 20 ||
 		!strings.Contains(text, "service lin-tso") {
 		t.Errorf("%+v, %+v", used, f.Latency)
 	}
@@ -278,7 +291,10 @@ func TestAvailability(t *testing.T) {
 	} {
 		for _, quirks := range []bool{false, true} {
 			o := toyOptions(t, 1)
-			o.Nodes, o.Availability, o.MaelstromQuirks = []string{"a", "b", "x-1", "z"}, c.share, quirks
+			o.Nodes, o.Availability, o.MaelstromQuirks = []string{
+				"a", "b", "x-1",
+				"z",
+			}, c.share, quirks
 			r, _, err := run(t, "none", o)
 			if err != nil || r.Official != c.want || r.Strict != c.want {
 				t.Errorf("%q: %v %v %v %v", c.share, r.Official, r.Strict, r.Reasons, err)
@@ -335,7 +351,8 @@ func checkMessagesFile(t *testing.T, r Result) {
 			ID *int
 			network.JournalLine
 		}{}
-		if err := json.Unmarshal([]byte(line), &l); err != nil || l.ID == nil || seen[*l.ID] || l.Src == "" || l.Dest == "" || l.Type == "" || len(l.Body) == 0 {
+		if err := json.Unmarshal([]byte(line), &l); err != nil || l.ID == nil || seen[*l.ID] ||
+			l.Src == "" || l.Dest == "" || l.Type == "" || len(l.Body) == 0 {
 			t.Fatalf("%v: %s", err, line)
 		}
 		seen[*l.ID] = true
@@ -351,7 +368,8 @@ func checkMessagesFile(t *testing.T, r Result) {
 	}
 	net := r.Figures.Messages
 	if len(seen) != net.All.Sent || received != net.All.Received || dropped != net.Dropped {
-		t.Errorf("%d messages, %d received, %d dropped; counted were %d, %d and %d", len(seen), received, dropped, net.All.Sent, net.All.Received, net.Dropped)
+		t.Errorf("%d messages, %d received, %d dropped; counted were %d, %d and %d", len(seen),
+			received, dropped, net.All.Sent, net.All.Received, net.Dropped)
 	}
 	if want := fmt.Sprintf(`{"note":"%d messages"}`, net.All.Sent); lines[len(lines)-1] != want {
 		t.Errorf("the last line is %s, not %s", lines[len(lines)-1], want)
@@ -378,7 +396,8 @@ func checkFilesAgree(t *testing.T, r Result) {
 	for line := range strings.Lines(events) {
 		var e history.Event
 		decode(t, line, &e)
-		if begins := e.Type == history.Invocation; begins && asked[fmt.Sprint(e.Client, " ", e.MsgID)] != e.F {
+		if begins := e.Type == history.Invocation; begins &&
+			asked[fmt.Sprint(e.Client, " ", e.MsgID)] != e.F {
 			t.Fatalf("no such message: %s", line)
 		}
 	}
@@ -397,8 +416,10 @@ func checkReportFile(t *testing.T, r Result) string {
 		Faults  []any
 	}
 	decode(t, raw, &d)
-	if len(d.Points.At) != r.Figures.Operations.Total || len(d.Nodes) != len(r.Test.Nodes.Names) || len(d.Windows) == 0 {
-		t.Errorf("the page shows %d operations at %d nodes and %d windows", len(d.Points.At), len(d.Nodes), len(d.Windows))
+	if len(d.Points.At) != r.Figures.Operations.Total || len(d.Nodes) != len(r.Test.Nodes.Names) ||
+		len(d.Windows) == 0 {
+		t.Errorf("the page shows %d operations at %d nodes and %d windows", len(d.Points.At),
+			len(d.Nodes), len(d.Windows))
 	}
 	if len(d.Faults) != r.Figures.Outages.Cuts {
 		t.Errorf("the page shows %d faults of %d", len(d.Faults), r.Figures.Outages.Cuts)
@@ -412,7 +433,8 @@ func TestReportOfInvalidToy(t *testing.T) {
 	r, out := mustRun(t, "double-reply", toyOptions(t, 1))
 	checkMessagesFile(t, r)
 	text := checkReportFile(t, r)
-	if !strings.Contains(text, "a second time") || !strings.Contains(text, "around the first violation") || !strings.Contains(out, report.PageFile) {
+	if !strings.Contains(text, "a second time") || !strings.Contains(text,
+		"around the first violation") || !strings.Contains(out, report.PageFile) {
 		t.Error("the page lacks the violation, or the output lacks the page's path")
 	}
 }

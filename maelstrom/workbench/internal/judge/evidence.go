@@ -139,7 +139,8 @@ func (e *Evidence) applyRules(j judgment, r *report.Result, f *figures.Facts) {
 	e.judgeViolations(&j, r)
 	if since, found := f.FindAbsence(); found && e.Test.Nodes.Cluster != nil {
 		j.failStrictUnless(j.untimed, "outage", fmt.Sprintf(
-			"no node served anything for five client timeouts, starting at %.1f s", since.Seconds()))
+			"no node served anything for five client timeouts, starting at %.1f s",
+			since.Seconds()))
 	}
 	if n := r.Finals; n != nil && n.Served < n.Asked {
 		others := len(j.causes)

@@ -81,7 +81,8 @@ func TestStatsVerdict(t *testing.T) {
 func TestCrashesDoNotCountAgainstAvailability(t *testing.T) {
 	t.Parallel()
 	ops := []*history.Op{
-		{Operation: &kafka.Poll{}, Outcome: history.OK}, {Operation: &kafka.Crash{}, Outcome: history.Info},
+		{Operation: &kafka.Poll{}, Outcome: history.OK},
+		{Operation: &kafka.Crash{}, Outcome: history.Info},
 	}
 	for _, quirks := range []bool{false, true} {
 		j := judgment{}

@@ -70,7 +70,8 @@ func TestRaftNamesReachTheCheck(t *testing.T) {
 	journal := strings.ReplaceAll(twoLeaders, `"append_entries","term"`, `"push","epoch"`)
 	e := withJournal(t, journal)
 	e.Test.Nodes.RaftNames = names
-	if r := e.checkRaft(&judgment{}, network.Stats{}); r == nil || len(r.Findings) != 1 || r.Names != names {
+	if r := e.checkRaft(&judgment{}, network.Stats{}); r == nil || len(r.Findings) != 1 ||
+		r.Names != names {
 		t.Errorf("got %+v", r)
 	}
 }

@@ -26,11 +26,13 @@ func (o Request) validateCluster() error {
 	case len(o.Cluster) == 0:
 		return nil
 	case len(o.NodeArgs) > 0:
-		return fmt.Errorf("--cluster: unexpected argument %q: separate addresses with commas; running nodes take no arguments", o.NodeArgs[0])
+		return fmt.Errorf("--cluster: unexpected argument %q: separate addresses with commas; "+
+			"running nodes take no arguments", o.NodeArgs[0])
 	case o.Bin != "":
 		return errors.New("--cluster cannot be combined with --bin")
 	case len(o.Nodes) > 0:
-		return errors.New("--cluster cannot be combined with --nodes: running nodes already have names")
+		return errors.New("--cluster cannot be combined with --nodes: running nodes already " +
+			"have names")
 	}
 	for _, fault := range o.drawnFaults() {
 		if !slices.Contains(remoteFaults, fault) {
@@ -55,7 +57,8 @@ func findAll(addresses []string, tlsDir string) ([]*transport.Remote, error) {
 			return nodes, err
 		}
 		if time.Now().After(end) {
-			return nil, fmt.Errorf("all nodes must be running when the test starts: %w", nodes[missing].Err)
+			return nil, fmt.Errorf("all nodes must be running when the test starts: %w",
+				nodes[missing].Err)
 		}
 	}
 }

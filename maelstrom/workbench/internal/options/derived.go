@@ -47,7 +47,8 @@ func ParseAvailability(text string) (float64, error) {
 	}
 	share, err := strconv.ParseFloat(text, 64)
 	if err != nil || !within(share, 0, 1) {
-		return 0, fmt.Errorf("--availability must be total or a fraction between 0 and 1, not %q", text)
+		return 0, fmt.Errorf("--availability must be total or a fraction between 0 and 1, not %q",
+			text)
 	}
 	return share, nil
 }
@@ -65,17 +66,19 @@ func (o Request) threads() (int, error) {
 	text, isMultiple := strings.CutSuffix(o.Concurrency, "n")
 	count, err := strconv.Atoi(text)
 	if err != nil || count <= 0 || count > maxThreads {
-		return 0, fmt.Errorf("--concurrency must be a number such as 20 or a multiple of the node count such as 4n, not %q", o.Concurrency)
+		return 0, fmt.Errorf("--concurrency must be a number such as 20 or a multiple of the node "+
+			"count such as 4n, not %q", o.Concurrency)
 	}
 	if isMultiple {
 		count *= len(o.nodeNames())
 	}
 	if block := 2 * len(o.nodeNames()); o.usesBlocks() && count%block != 0 {
-		return 0, fmt.Errorf("--concurrency %s is %d threads: %w = %d (each block of 2n threads shares one key)",
-			o.Concurrency, count, errPartialBlock, block)
+		return 0, fmt.Errorf("--concurrency %s is %d threads: %w = %d (each block of 2n threads "+
+			"shares one key)", o.Concurrency, count, errPartialBlock, block)
 	}
 	if count > maxThreads {
-		return 0, fmt.Errorf("--concurrency %s is %d threads, more than %d", o.Concurrency, count, maxThreads)
+		return 0, fmt.Errorf("--concurrency %s is %d threads, more than %d", o.Concurrency, count,
+			maxThreads)
 	}
 	return count, nil
 }

@@ -119,7 +119,8 @@ func Default() Flags {
 		Workload: LinKV, Topology: "grid", KeyCount: 10, MaxTxnLength: 4, MaxWritesPerKey: 16,
 		ConsistencyModels: "strict-serializable", NodeCount: 5, Concurrency: "2n", Rate: 100, TimeLimit: 20,
 		LatencyDist: network.DistConstant, Nemesis: faults.None, NemesisInterval: 10, MaxRSS: 1024, TestCount: 1,
-		WatchLeader: WatchAuto, LogLimit: defaultMessagesMiB, MessagesLimit: defaultMessagesMiB, Store: "store",
+		WatchLeader: WatchAuto, LogLimit: defaultMessagesMiB, MessagesLimit: defaultMessagesMiB,
+		Store: "store",
 	}
 }
 

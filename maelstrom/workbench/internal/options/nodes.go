@@ -68,7 +68,8 @@ func RefuseStray(args []string) error {
 		why += ", and the program to test after --bin"
 	}
 	if strings.HasPrefix(args[0], "–") || strings.HasPrefix(args[0], "—") {
-		why = "it begins with a typographic dash, as texts on web pages do; type --" + strings.TrimLeft(args[0], "–—-")
+		why = "it begins with a typographic dash, as texts on web pages do; " +
+			"type --" + strings.TrimLeft(args[0], "–—-")
 	}
 	return &Error{Option: args[0], Why: why}
 }

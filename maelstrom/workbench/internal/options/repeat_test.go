@@ -72,7 +72,8 @@ func TestKilledNodesLoseTheirData(t *testing.T) {
 	if !warned(func(*Request) {}) {
 		t.Error("no warning without a data directory")
 	}
-	if warned(func(o *Request) { o.DataFlag = "--data-dir" }) || warned(func(o *Request) { o.Nemesis = "partition" }) {
+	if warned(func(o *Request) { o.DataFlag = "--data-dir" }) ||
+		warned(func(o *Request) { o.Nemesis = "partition" }) {
 		t.Error("unexpected warning")
 	}
 }

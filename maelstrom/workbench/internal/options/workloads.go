@@ -131,7 +131,10 @@ func (withoutFinals) Final() []workload.Operation { return nil }
 
 func (o Request) transactions() txn.Options {
 	models, _ := isolation.ParseModels(o.ConsistencyModels) // validated
-	return txn.Options{Models: models, Keys: o.KeyCount, WritesPerKey: o.MaxWritesPerKey, MaxLength: o.MaxTxnLength}
+	return txn.Options{
+		Models: models, Keys: o.KeyCount, WritesPerKey: o.MaxWritesPerKey,
+		MaxLength: o.MaxTxnLength,
+	}
 }
 
 // opsPerKey returns the number of operations per lin-kv key.

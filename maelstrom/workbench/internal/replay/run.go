@@ -185,7 +185,8 @@ func (r *Run) facts() *figures.Facts {
 	}
 	if calm := r.schedule.Calm; calm != nil && len(calm.Running) < len(f.Nodes) {
 		at, down := time.Duration(len(r.played))*virtual.Tick+virtual.Tick/2, calm.Down(f.Nodes)
-		f.Phases = append(f.Phases, faults.Phase{At: at, Kind: faults.Kill, Nodes: down, Down: down})
+		f.Phases = append(f.Phases,
+			faults.Phase{At: at, Kind: faults.Kill, Nodes: down, Down: down})
 	}
 	f.Conclude()
 	return f

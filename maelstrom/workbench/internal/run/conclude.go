@@ -230,7 +230,8 @@ func (b *bench) facts() *figures.Facts {
 		f.Calls = b.members.Calls
 	}
 	for _, s := range b.watch.Standstills() {
-		f.Stood = append(f.Stood, figures.Span{From: b.recorder.Since(s.From), To: b.recorder.Since(s.To)})
+		f.Stood = append(f.Stood,
+			figures.Span{From: b.recorder.Since(s.From), To: b.recorder.Since(s.To)})
 	}
 	f.Conclude()
 	return f

@@ -161,7 +161,8 @@ func TestRunningCluster(t *testing.T) {
 		r, err := Test(t.Context(), test, io.Discard)
 		named := r.Options.(options.Flags).Nodes
 		// Check only the checker's verdict: on a busy machine, some function may never succeed.
-		if err != nil || r.Checked.Strict.Verdict != checker.Valid || r.Finals.Served == 0 || named[2] != "n3" {
+		if err != nil || r.Checked.Strict.Verdict != checker.Valid || r.Finals.Served == 0 ||
+			named[2] != "n3" {
 			t.Errorf("%s, %v: %v", r.Verdict, err, r.Reasons)
 		}
 		if f := r.Figures; f.Messages.Uncounted || f.Messages.ServersByType["gossip"] != 6*f.Operations.Total {
@@ -181,7 +182,8 @@ func TestRunningClusterStopsAnswering(t *testing.T) {
 	test := m.describe(t, 3, options.Flags{})
 	test.Load.ReplyTimeout = 10 * time.Millisecond
 	r, err := Test(t.Context(), test, io.Discard)
-	if err != nil || r.Verdict != checker.Invalid || !strings.Contains(strings.Join(r.Reasons, "\n"), "no node served anything") {
+	if err != nil || r.Verdict != checker.Invalid ||
+		!strings.Contains(strings.Join(r.Reasons, "\n"), "no node served anything") {
 		t.Errorf("%s, %v: %v", r.Verdict, err, r.Reasons)
 	}
 }

@@ -20,21 +20,30 @@ import (
 // The correct results of a challenge do not make its answer valid if it misses a target.
 func TestMissedTargetIsTheFinding(t *testing.T) {
 	t.Setenv("NO_COLOR", "1")
-	x := challengeRunner{plain(), nil, func(context.Context, options.Request, io.Writer) (judge.Result, error) {
-		r := judge.Result{Command: "maelraft test --challenge 3d"}
-		r.Official, r.Strict, r.Verdict = checker.Valid, checker.Valid, checker.Valid
-		r.Figures.Operations.Total, r.Figures.ServersPerInvocation = 1, 46.4
-		r.Checked.Figures = []checker.Figure{{Name: "stable-latency 0.5"}, {Name: "stable-latency 1"}}
-		return r, nil
-	}}
+	x := challengeRunner{
+		plain(), nil,
+		func(context.Context, options.Request, io.Writer) (judge.Result, error) {
+			r := judge.Result{Command: "maelraft test --challenge 3d"}
+			r.Official, r.Strict, r.Verdict = checker.Valid, checker.Valid, checker.Valid
+			r.Figures.Operations.Total, r.Figures.ServersPerInvocation = 1, 46.4
+			r.Checked.Figures = []checker.Figure{
+				{Name: "stable-latency 0.5"},
+				{Name: "stable-latency 1"},
+			}
+			return r, nil
+		},
+	}
 	terminal := &struct {
 		strings.Builder
 		printable.Screen
 	}{Screen: printable.Screen{Columns: 80, Rows: 24}}
 	code, err := x.runChallenges(t.Context(), "3d", terminal)
-	const want = "\nResult: INVALID\n  Missed: messages per operation: 46.4; the target is below 30\n"
-	if text := terminal.String(); err != nil || code != exit.Invalid || !strings.Contains(text, want) ||
-		!strings.HasSuffix(text, "\nRepeat: maelraft test --challenge 3d\n"+report.LineInvalid+"\n") {
+	const want = "\nResult: INVALID\n  Missed: messages per operation: 46.4; the target is " +
+		"below 30\n"
+	if text := terminal.String(); err != nil || code != exit.Invalid ||
+		!strings.Contains(text, want) ||
+		!strings.HasSuffix(text,
+			"\nRepeat: maelraft test --challenge 3d\n"+report.LineInvalid+"\n") {
 		t.Errorf("%d, %v\n%s", code, err, text)
 	}
 }

@@ -35,7 +35,10 @@ const maxParallel = 256
 func (j Job) validateCampaign() error {
 	if j.Seeds == "" {
 		if slices.Contains(j.Given, "--parallel") {
-			return &options.Error{Option: "--parallel", Why: "it needs a range such as --seeds 1..100"}
+			return &options.Error{
+				Option: "--parallel",
+				Why:    "it needs a range such as --seeds 1..100",
+			}
 		}
 		return nil
 	}
@@ -47,14 +50,26 @@ func (j Job) validateCampaign() error {
 	parallel := "--parallel " + strconv.Itoa(j.Parallel)
 	switch {
 	case j.Parallel < 1 || j.Parallel > maxParallel:
-		return &options.Error{Option: parallel, Why: fmt.Sprintf("must be between 1 and %d", maxParallel)}
+		return &options.Error{
+			Option: parallel,
+			Why:    fmt.Sprintf("must be between 1 and %d", maxParallel),
+		}
 	case len(j.Cluster) > 0 && j.Parallel > 1:
-		return &options.Error{Option: parallel, Why: "the tests would disturb each other in one --cluster"}
+		return &options.Error{
+			Option: parallel,
+			Why:    "the tests would disturb each other in one --cluster",
+		}
 	case len(j.Cluster) > 0 && options.IsKeyless(j.Workload):
-		return &options.Error{Option: "--seeds", Why: j.Workload + " needs a new --cluster for each test"}
+		return &options.Error{
+			Option: "--seeds",
+			Why:    j.Workload + " needs a new --cluster for each test",
+		}
 	case j.HasNodeArg("{node}") || j.HasNodeArg("--data-dir"):
-		return &options.Error{Option: "--seeds", Why: "all tests would share the data directory in the " +
-			"nodes' arguments; use --data-flag=--data-dir, which gives each test its own"}
+		return &options.Error{
+			Option: "--seeds",
+			Why: "all tests would share the data directory in the " +
+				"nodes' arguments; use --data-flag=--data-dir, which gives each test its own",
+		}
 	}
 	return nil
 }
@@ -188,8 +203,9 @@ func (x *campaignRunner) test(ctx context.Context, seed uint64) (campaign.Outcom
 	f.Wrong, f.Anomaly, f.Raft, f.Scenario = nil, nil, nil, nil
 	grade := gradeTest(r)
 	o := campaign.Outcome{
-		Seed: seed, Verdict: cmp.Or(r.Verdict, checker.Unknown), Aborted: err != nil, Busy: r.Busy != "",
-		Finding: f.Summary(), Reasons: r.Reasons, Command: r.Command, Report: filepath.Join(r.Store, report.PageFile),
+		Seed: seed, Verdict: cmp.Or(r.Verdict, checker.Unknown), Aborted: err != nil,
+		Busy: r.Busy != "", Finding: f.Summary(), Reasons: r.Reasons,
+		Command: r.Command, Report: filepath.Join(r.Store, report.PageFile),
 		Violations: r.ViolationCount, Figures: r.Figures, Leniency: r.LeniencyNote(),
 		Crashed: errors.As(err, new(*process.CrashError)),
 	}

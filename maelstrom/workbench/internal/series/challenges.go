@@ -76,7 +76,9 @@ var (
 	always     = flags{Availability: "total", Nemesis: faults.Partition}
 	fiveNodes  = flags{Workload: "broadcast", NodeCount: 5, TimeLimit: 20, Rate: 10}
 	manyNodes  = flags{Workload: "broadcast", NodeCount: 25, TimeLimit: 20, Rate: 100, Latency: 100}
-	twoLogs    = flags{Workload: "kafka", NodeCount: 2, Concurrency: "2n", TimeLimit: 20, Rate: 1000}
+	twoLogs    = flags{
+		Workload: "kafka", NodeCount: 2, Concurrency: "2n", TimeLimit: 20, Rate: 1000,
+	}
 )
 
 // challenges lists all challenges in order. 6c runs with partitions here, although the course's
@@ -88,7 +90,9 @@ var challenges = []challenge{
 	},
 	{
 		name: "2", about: "unique ids", targets: []target{allOK},
-		options: flags{Workload: "unique-ids", NodeCount: 3, TimeLimit: 30, Rate: 1000}.With(always),
+		options: flags{
+			Workload: "unique-ids", NodeCount: 3, TimeLimit: 30, Rate: 1000,
+		}.With(always),
 	},
 	{
 		name: "3a", about: "broadcast, one node",
@@ -106,7 +110,9 @@ var challenges = []challenge{
 	},
 	{
 		name: "4", about: "a counter that grows, kept in seq-kv", stale: true,
-		options: flags{Workload: "g-counter", NodeCount: 3, TimeLimit: 20, Rate: 100}.With(partitions),
+		options: flags{
+			Workload: "g-counter", NodeCount: 3, TimeLimit: 20, Rate: 100,
+		}.With(partitions),
 	},
 	{name: "5a", about: "logs, one node", options: twoLogs.With(flags{NodeCount: 1})},
 	{

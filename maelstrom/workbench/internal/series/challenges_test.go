@@ -117,22 +117,41 @@ func TestTargets(t *testing.T) {
 		code         int
 		says         string
 	}{
-		{result(29.9, 399, 599, checker.Valid), result(99, 9999, 9999, checker.Valid), exit.Valid, "part one: passed"},
-		{result(29, 399, 599, checker.Valid), result(0, 0, 0, checker.Valid), exit.Valid, "report  first/report.html\n  report  again/report.html\n"},
+		{
+			result(29.9, 399, 599, checker.Valid), result(99, 9999, 9999, checker.Valid),
+			exit.Valid,
+			"part one: passed",
+		},
+		{
+			result(29, 399, 599, checker.Valid), result(0, 0, 0, checker.Valid), exit.Valid,
+			"report  first/report.html\n  report  again/report.html\n",
+		},
 		{result(30, 399, 599, checker.Valid), result(0, 0, 0, checker.Valid), exit.Invalid, "NOT PASSED: not all targets are met\n  ok      verdict: valid\n  MISSED  messages per operation: 30; the target is below 30"},
 		{result(29, 400, 599, checker.Valid), result(0, 0, 0, checker.Valid), exit.Invalid, "MISSED  median latency until all nodes have a message: 400 ms; the target is below 400 ms"},
 		{result(29, 399, 11110, checker.Valid), result(0, 0, 0, checker.Valid), exit.Invalid, "MISSED  maximum latency until all nodes have a message: 11110 ms; the target is below 600 ms"},
-		{result(29, 399, 599, checker.Valid), result(0, 0, 0, checker.Invalid), exit.Invalid, "MISSED  verdict by the strict rules: invalid: lost. n7 lacks 41"},
-		{result(29.99999, 399, 599, checker.Valid), result(0, 0, 0, checker.Valid), exit.Valid, "29.99999; the target is below 30"},
-		{confusing, result(0, 0, 0, checker.Valid), exit.Valid, "ok      verdict: valid, but Maelstrom's own"},
+		{
+			result(29, 399, 599, checker.Valid), result(0, 0, 0, checker.Invalid), exit.Invalid,
+			"MISSED  verdict by the strict rules: invalid: lost. n7 lacks 41",
+		},
+		{
+			result(29.99999, 399, 599, checker.Valid), result(0, 0, 0, checker.Valid), exit.Valid,
+			"29.99999; the target is below 30",
+		},
+		{
+			confusing, result(0, 0, 0, checker.Valid), exit.Valid,
+			"ok      verdict: valid, but Maelstrom's own",
+		},
 	} {
 		c.first.Store, c.again.Store = "first", "again"
 		results := []judge.Result{c.first, c.again}
-		x := challengeRunner{plain(), nil, func(context.Context, options.Request, io.Writer) (judge.Result, error) {
-			r := results[0]
-			results = results[1:]
-			return r, nil
-		}}
+		x := challengeRunner{
+			plain(), nil,
+			func(context.Context, options.Request, io.Writer) (judge.Result, error) {
+				r := results[0]
+				results = results[1:]
+				return r, nil
+			},
+		}
 		out := &bytes.Buffer{}
 		if code, err := x.runChallenges(t.Context(), "3d", out); code != c.code || err != nil || !strings.Contains(out.String(), c.says) {
 			t.Errorf("exit code %d, want %d, %v; %q is not in\n%s", code, c.code, err, c.says, out)
@@ -149,7 +168,8 @@ func checkOneVerdict(t *testing.T, text string, code int) {
 		result, closing = "\nResult: VALID", report.LineValid
 	}
 	if strings.Count(text, "\nResult: ") != 1 || !strings.Contains(text, result) ||
-		!strings.HasSuffix(text, closing+"\n") || strings.Contains(text, ": passed") != (code == exit.Valid) {
+		!strings.HasSuffix(text, closing+"\n") ||
+		strings.Contains(text, ": passed") != (code == exit.Valid) {
 		t.Errorf("the exit code is %d, but the output is\n%s", code, text)
 	}
 }
@@ -195,7 +215,8 @@ func TestChallengeRejectsBadOptions(t *testing.T) {
 		o := plain()
 		o.NodeCount = 0
 		_, err := challengeRunner{opts: o, given: []string{c.given}}.runChallenges(t.Context(), c.name, io.Discard)
-		if option := (*options.Error)(nil); !errors.As(err, &option) || !strings.Contains(err.Error(), c.says) {
+		if option := (*options.Error)(nil); !errors.As(err, &option) ||
+			!strings.Contains(err.Error(), c.says) {
 			t.Errorf("--challenge %s: %v", c.name, err)
 		}
 	}
@@ -203,9 +224,15 @@ func TestChallengeRejectsBadOptions(t *testing.T) {
 
 // A multi-line crash error still takes one line per challenge.
 func TestReportCardHasALineForEach(t *testing.T) {
-	x := challengeRunner{plain(), nil, func(context.Context, options.Request, io.Writer) (judge.Result, error) {
-		return judge.Result{}, &process.CrashError{Node: "n0", Status: "exit status 1", Tail: []string{"Traceback", "KeyError: 'txn'"}}
-	}}
+	x := challengeRunner{
+		plain(), nil,
+		func(context.Context, options.Request, io.Writer) (judge.Result, error) {
+			return judge.Result{}, &process.CrashError{
+				Node: "n0", Status: "exit status 1",
+				Tail: []string{"Traceback", "KeyError: 'txn'"},
+			}
+		},
+	}
 	out := &bytes.Buffer{}
 	_, err := x.runChallenges(t.Context(), allChallenges, out)
 	card, _, _ := strings.Cut(out.String(), "\nResult: ")
@@ -218,12 +245,15 @@ func TestReportCardHasALineForEach(t *testing.T) {
 func TestQuietChallenges(t *testing.T) {
 	o := plain()
 	o.Quiet = true
-	x := challengeRunner{o, nil, func(_ context.Context, _ options.Request, stdout io.Writer) (judge.Result, error) {
-		r := judge.Result{}
-		r.Official, r.Strict, r.Verdict = checker.Valid, checker.Valid, checker.Valid
-		_, err := io.WriteString(stdout, report.LineValid)
-		return r, err
-	}}
+	x := challengeRunner{
+		o, nil,
+		func(_ context.Context, _ options.Request, stdout io.Writer) (judge.Result, error) {
+			r := judge.Result{}
+			r.Official, r.Strict, r.Verdict = checker.Valid, checker.Valid, checker.Valid
+			_, err := io.WriteString(stdout, report.LineValid)
+			return r, err
+		},
+	}
 	for name, want := range map[string]string{
 		"3b": "Challenge 3b, broadcast, five nodes: passed\n", allChallenges: "7 of 14 passed. For details, run one with --challenge NAME.\n",
 	} {
@@ -252,25 +282,28 @@ func TestFiguresToBeat(t *testing.T) {
 func TestChallengeBaselineComesFromStore(t *testing.T) {
 	o, needed := plain(), 9.5
 	o.Store = t.TempDir()
-	x := challengeRunner{o, nil, func(_ context.Context, o options.Request, _ io.Writer) (judge.Result, error) {
-		r := judge.Result{Challenge: o.Added.Challenge}
-		r.Official, r.Strict, r.Verdict = checker.Valid, checker.Valid, checker.Valid
-		r.Figures.Operations.Total, r.Figures.ServersPerInvocation, r.Figures.OKShare = 1, needed, 1
-		if needed == 6 { // a leniency does not keep a test from being the baseline
-			r.Conclude(report.Causes{{
-				Subject:  subject.Of(subject.Leniency, "held-message"),
-				Official: checker.Unknown, Strict: checker.Valid,
-			}})
-		}
-		dir, err := store.Create(o.Store, o.Workload)
-		if err != nil {
+	x := challengeRunner{
+		o, nil,
+		func(_ context.Context, o options.Request, _ io.Writer) (judge.Result, error) {
+			r := judge.Result{Challenge: o.Added.Challenge}
+			r.Official, r.Strict, r.Verdict = checker.Valid, checker.Valid, checker.Valid
+			r.Figures.Operations.Total, r.Figures.ServersPerInvocation, r.Figures.OKShare = 1, needed, 1
+			if needed == 6 { // a leniency does not keep a test from being the baseline
+				r.Conclude(report.Causes{{
+					Subject:  subject.Of(subject.Leniency, "held-message"),
+					Official: checker.Unknown, Strict: checker.Valid,
+				}})
+			}
+			dir, err := store.Create(o.Store, o.Workload)
+			if err != nil {
+				return r, err
+			}
+			text, err := json.Marshal(r)
+			dir.Write(resultfile.Name, text)
+			r.Store = dir.Path
 			return r, err
-		}
-		text, err := json.Marshal(r)
-		dir.Write(resultfile.Name, text)
-		r.Store = dir.Path
-		return r, err
-	}}
+		},
+	}
 	for _, c := range []struct {
 		name   string
 		needed float64

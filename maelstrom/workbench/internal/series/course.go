@@ -117,7 +117,9 @@ func (x challengeRunner) validateCourse(stages []course.Stage) error {
 
 // runCourse runs stages of the Raft course, and prints the result of each when it ends. A stage
 // that is not passed does not stop the others, unless they cannot be passed either.
-func (x challengeRunner) runCourse(ctx context.Context, stages []course.Stage, stdout io.Writer) (Grades, error) {
+func (x challengeRunner) runCourse(
+	ctx context.Context, stages []course.Stage, stdout io.Writer,
+) (Grades, error) {
 	if err := x.validateCourse(stages); err != nil {
 		return nil, err
 	}
@@ -146,7 +148,8 @@ func (x challengeRunner) runCourse(ctx context.Context, stages []course.Stage, s
 		found := extra.check(ctx, s, courseOptions(s, x.opts, x.given), &g)
 		g.addHints(s, results)
 		if g.Answer = x.stageAnswer(g, results); ctx.Err() != nil {
-			return all, x.stop(ctx, out, name, g.Answer.Report) // the test is stored, but not graded
+			// The test is stored, but not graded.
+			return all, x.stop(ctx, out, name, g.Answer.Report)
 		}
 		if found != nil {
 			x.addSearch(&g, *found)

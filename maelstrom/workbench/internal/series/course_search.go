@@ -250,7 +250,8 @@ func gradeFinding(
 	story := what + " in " + origin + ":\n" + strings.Join(lines, "\n")
 	grade.add(course.SearchFinding(story, advice))
 	grade.Search = searchGrade{searchFailed, rule}
-	return &searchFinding{result, storyAnswer(r.Steps(), append(r.Outcome(true), remarks...), advice)}
+	answer := storyAnswer(r.Steps(), append(r.Outcome(true), remarks...), advice)
+	return &searchFinding{result, answer}
 }
 
 // storyAnswer returns the answer for a story. A small screen may cut its steps, but not its outcome

@@ -167,7 +167,8 @@ func TestCourseTellsAStallOnABusyMachine(t *testing.T) {
 	out := &bytes.Buffer{}
 	stages, err := challengeRunner{o, nil, run}.grade(t.Context(), "raft-election", out)
 	_, answer, _ := strings.Cut(out.String(), "Result: INVALID")
-	if err != nil || stages.Verdict() != checker.Invalid || strings.Contains(out.String(), "busy") ||
+	if err != nil || stages.Verdict() != checker.Invalid ||
+		strings.Contains(out.String(), "busy") ||
 		!strings.Contains(answer, "Stalled: no-leader") {
 		t.Errorf("%v:\n%s", err, out)
 	}

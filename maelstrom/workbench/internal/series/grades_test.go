@@ -32,7 +32,8 @@ func TestFailedSeeds(t *testing.T) {
 func TestJSONWithoutVerdict(t *testing.T) {
 	crash := errors.New("node n0 ended")
 	doc := printed(t, Grades{plainGrade(options.LinKV, []judge.Result{{}}, crash)}, crash)
-	if doc.Passed || doc.ExitCode != exit.Crashed || doc.Stages[0].Passed || doc.Stages[0].Error != crash.Error() {
+	if doc.Passed || doc.ExitCode != exit.Crashed || doc.Stages[0].Passed ||
+		doc.Stages[0].Error != crash.Error() {
 		t.Errorf("after a crash: %+v", doc)
 	}
 	j := Job{Request: plain().With(flags{Bin: "./missing"})}

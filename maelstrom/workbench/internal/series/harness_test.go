@@ -28,7 +28,8 @@ func printed(t *testing.T, stages Grades, err error) (doc document) {
 	if err := stages.WriteJSON(out, exit.Error(stages.Verdict(), err)); err != nil {
 		t.Fatal(err)
 	}
-	if err := json.Unmarshal(out.Bytes(), &doc); err != nil || strings.Contains(out.String(), ": null") {
+	if err := json.Unmarshal(out.Bytes(), &doc); err != nil ||
+		strings.Contains(out.String(), ": null") {
 		t.Fatalf("%v in %s", err, out)
 	}
 	return doc

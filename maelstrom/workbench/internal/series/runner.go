@@ -88,7 +88,9 @@ func (x challengeRunner) refuse(what string, flags ...string) error {
 
 // all runs several challenges and prints one line for each. An error in one challenge does not stop
 // the others.
-func (x challengeRunner) all(ctx context.Context, chosen []challenge, stdout io.Writer) (Grades, error) {
+func (x challengeRunner) all(
+	ctx context.Context, chosen []challenge, stdout io.Writer,
+) (Grades, error) {
 	out := report.NewPrinter(stdout, x.opts.Quiet)
 	out.Say("%s", x.estimate(chosen))
 	var stages []Stage
@@ -146,7 +148,8 @@ func (x challengeRunner) estimate(chosen []challenge) string {
 
 // latest returns the statistics of the latest valid test of a challenge in the store, or nil.
 func (x challengeRunner) latest(c challenge) *judge.Result {
-	files, _ := filepath.Glob(filepath.Join(x.opts.Store, c.options.Workload, "*", resultfile.Name)) // sorted by time
+	// The names sort by time.
+	files, _ := filepath.Glob(filepath.Join(x.opts.Store, c.options.Workload, "*", resultfile.Name))
 	for _, file := range slices.Backward(files) {
 		text, err := os.ReadFile(file)
 		if err != nil {
