@@ -11,6 +11,7 @@ import (
 //
 //   - white space, and where a long line is broken;
 //   - what the example leaves out with "...";
+//   - the bench's lines about a new leader, because an election can fall between any two events;
 //   - the parts of a line that the table variable lists, unless the line is exact.
 
 // exact matches the lines whose numbers are results: replies, exit codes and verdicts of status.
@@ -40,12 +41,20 @@ var variablePart = func() *regexp.Regexp {
 	return regexp.MustCompile(strings.Join(groups, "|"))
 }()
 
-var lineBreak = regexp.MustCompile(`\\\r?\n`)
+var (
+	lineBreak = regexp.MustCompile(`\\\r?\n`)
+	newLeader = regexp.MustCompile(`(?m)^ +n\d+ is the new leader, in term \d+\r?\n`)
+)
+
+// comparedText removes the parts of a text that depend on its layout or on elections.
+func comparedText(text string) string {
+	return lineBreak.ReplaceAllString(newLeader.ReplaceAllString(text+"\n", ""), "\n")
+}
 
 // matches reports whether the output of a command is what an example shows.
 func matches(example, output string) bool {
 	var pattern strings.Builder
-	for line := range strings.Lines(lineBreak.ReplaceAllString(example, "\n")) {
+	for line := range strings.Lines(comparedText(example)) {
 		line = strings.TrimSpace(line)
 		for i, part := range strings.Split(line, "...") {
 			if i > 0 {
@@ -60,7 +69,7 @@ func matches(example, output string) bool {
 		pattern.WriteString(`\s*`)
 	}
 	whole := regexp.MustCompile(`\A\s*` + pattern.String() + `\z`)
-	return whole.MatchString(lineBreak.ReplaceAllString(output, "\n"))
+	return whole.MatchString(comparedText(output))
 }
 
 // literal returns the pattern of a text in which only white space may differ.
@@ -99,6 +108,8 @@ func TestComparisonOfOutput(t *testing.T) {
 		{"...\nResult: VALID\n...", "a\nResult: INVALID\nb\n", false},
 		{"Result: VALID", "Result: VALID\nmore\n", false},
 		{`{"type":"read_ok","value":7}`, `{"type":"read_ok","value":8}`, false},
+		{"0 s  loss\n3 s  cut", "0 s  loss\n  n0 is the new leader, in term 3\n3 s  cut", true},
+		{"0 s  loss\n3 s  cut", "0 s  loss\n  n0 has crashed\n3 s  cut", false},
 		{"254", "255\n", false},
 		{"Healthy. Voters available: 3 of 3.", "Healthy. Voters available: 2 of 2.", false},
 	} {
