@@ -147,8 +147,9 @@ func drawCommand(t *rapid.T) Command {
 		v, _ := ParseValue([]byte(text)) // "": the zero Value
 		return v
 	}
+	ops := []Op{Read, Write, Write, CAS, CAS, CAS, Delete, Delete, "no_such_op"}
 	return Command{
-		Op:                rapid.SampledFrom([]Op{Read, Write, Write, CAS, CAS, CAS, Delete, Delete, "remove"}).Draw(t, "op"),
+		Op:                rapid.SampledFrom(ops).Draw(t, "op"),
 		Key:               value("key"),
 		Value:             value("value"),
 		From:              value("from"),

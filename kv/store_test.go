@@ -44,7 +44,7 @@ func TestStore(t *testing.T) {
 		{`{"op":"delete","key":{"\u0061": 1}}`, OK, ""},
 		{`{"op":"delete","key":{"a":1}}`, KeyMissing, ""},
 		{`{"op":"cas","key":{"a":1},"from":7,"to":8}`, KeyMissing, ""},
-		{`{"op":"remove","key":1}`, Invalid, ""},
+		{`{"op":"no_such_op","key":1}`, Invalid, ""},
 		{`{"op":"delete"}`, Invalid, ""},
 		{`{"op":"read"}`, Invalid, ""},
 		{`{"op":"write","key":1}`, Invalid, ""},
@@ -181,7 +181,7 @@ func TestStoreIsBounded(t *testing.T) {
 
 // An operation that has been added to complete, but not to execute, is not taken for another one.
 func TestOperationWithoutACase(t *testing.T) {
-	c := command(t, `{"op":"swap","key":1,"from":2,"to":3}`)
+	c := command(t, `{"op":"no_such_op","key":1,"from":2,"to":3}`)
 	for _, present := range []Value{{}, c.From, c.To} {
 		if result, change := execute(c, present); result.Status != Invalid || change != (effect{}) {
 			t.Errorf("with the value %q: got %+v and the effect %+v", present, result, change)

@@ -18,7 +18,7 @@ func TestApply(t *testing.T) {
 	}{
 		{Command{Add, 5}, kv.OK, 5},
 		{Command{Add, 0}, kv.OK, 5},
-		{Command{"set", 1}, kv.Invalid, 5},
+		{Command{"no_such_op", 1}, kv.Invalid, 5},
 		{Command{Add, math.MaxInt64 - 4}, Overflow, 5},
 		{Command{Add, math.MaxInt64 - 5}, kv.OK, math.MaxInt64},
 		{Command{Add, math.MinInt64}, kv.OK, -1},

@@ -90,7 +90,7 @@ func TestRejectedCommandChangesNothing(t *testing.T) {
 		command Command
 		want    kv.Status
 	}{
-		{Command{Op: "delete"}, kv.Invalid},
+		{Command{Op: "no_such_op"}, kv.Invalid},
 		{Command{Op: Send, Key: "a"}, kv.Invalid},
 		{send("\xff", "1"), kv.Invalid},
 		{commit(offsets{"\xff": 1}), kv.Invalid},

@@ -32,7 +32,7 @@ func TestAddKeepsFirstSpelling(t *testing.T) {
 func TestInvalidCommands(t *testing.T) {
 	s, one := New(), machinetest.Value("1")
 	for i, r := range []Result{
-		s.Apply(Command{Op: Add}), s.Apply(Command{"remove", one}), s.Query(Command{Add, one}),
+		s.Apply(Command{Op: Add}), s.Apply(Command{"no_such_op", one}), s.Query(Command{Add, one}),
 	} {
 		if r.Status != kv.Invalid || read(s) != "[]" {
 			t.Errorf("case %d: status %s, set %s", i, r.Status, read(s))

@@ -43,7 +43,7 @@ func TestRejectedTransactionChangesNothing(t *testing.T) {
 		last MicroOp
 		want kv.Status
 	}{
-		{MicroOp{"cas", value("1"), value("1")}, kv.Invalid},
+		{MicroOp{"no_such_op", value("1"), value("1")}, kv.Invalid},
 		{MicroOp{Op: Read}, kv.Invalid},
 		{MicroOp{Op: Append, Key: value("1")}, kv.Invalid},
 		{appendTo("1", "5"), kv.Full},
