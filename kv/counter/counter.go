@@ -1,5 +1,5 @@
 // Package counter is a 64-bit counter, the state machine of the workloads g-counter and pn-counter.
-// This package keeps working, but is not meant for use outside this repository.
+// This package is for maelraft's own use.
 package counter
 
 import (

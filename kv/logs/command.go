@@ -1,6 +1,6 @@
 // Package logs is a set of append-only logs with committed offsets, the state machine of the
-// workload kafka. Each key has one log, whose offsets count from 0 without gaps. This package keeps
-// working, but is not meant for use outside this repository.
+// workload kafka. Each key has one log, whose offsets count from 0 without gaps. This package is
+// for maelraft's own use.
 package logs
 
 import "maelraft/kv"

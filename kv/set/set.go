@@ -1,5 +1,5 @@
 // Package set is a grow-only set of JSON values, the state machine of the workloads g-set and
-// broadcast. This package keeps working, but is not meant for use outside this repository.
+// broadcast. This package is for maelraft's own use.
 package set
 
 import (

@@ -1,6 +1,6 @@
 // Package txn is a transactional map from JSON values to lists of JSON values, the state machine of
 // the workloads txn-list-append and txn-rw-register. A register is a list of one element. This
-// package keeps working, but is not meant for use outside this repository.
+// package is for maelraft's own use.
 //
 // The store executes one whole transaction at a time, so transactions that go through a replicated
 // log are strict-serializable and never conflict.

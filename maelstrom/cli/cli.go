@@ -1,6 +1,6 @@
 // Package cli is the command-line plumbing that maelraft shares with the programs built on
-// maelstrom.Main: parsing with kong, errors, exit codes and signals. This package keeps working,
-// but is not meant for use outside this repository.
+// maelstrom.Main: parsing with kong, errors, exit codes and signals. This package is for maelraft's
+// own use.
 package cli
 
 import (

@@ -1,5 +1,5 @@
 // Package fair provides a queue that shares throughput fairly between small and large items. This
-// package keeps working, but is not meant for use outside this repository.
+// package is for maelraft's own use.
 package fair
 
 import (

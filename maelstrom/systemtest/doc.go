@@ -1,6 +1,6 @@
 // Package systemtest tests whole nodes and clusters, as a client, a peer or an operator sees them.
-// It has only tests, and they use no private name of another package. This package keeps working,
-// but is not meant for use outside this repository.
+// It has only tests, and they use no private name of another package. This package is for
+// maelraft's own use.
 //
 // # The harness
 //

@@ -1,7 +1,6 @@
 // Package compat checks that the data, backups, flags and Go API of every release still work. The
 // releases are listed in releases.txt, and what each one offered is recorded in testdata/COMMIT/,
-// so these checks need no git history. This package keeps working, but is not meant for use outside
-// this repository.
+// so these checks need no git history. This package is for maelraft's own use.
 //
 // `make compat` runs all checks. It starts the recorded clusters of serve at their recorded
 // loopback addresses, so run only one at a time. It also builds each release from release 2 on, and

@@ -1,5 +1,5 @@
-// Package python finds the interpreter for tests that run nodes written in Python. This package
-// keeps working, but is not meant for use outside this repository.
+// Package python finds the interpreter for tests that run nodes written in Python. This package is
+// for maelraft's own use.
 package python
 
 import (

@@ -1,6 +1,5 @@
 // Package short scales down long tests. With the build tag "short" or the race detector, a test
-// performs one in Step of its iterations. This package keeps working, but is not meant for use
-// outside this repository.
+// performs one in Step of its iterations. This package is for maelraft's own use.
 //
 // Deprecated: Use [testing.Short]. Some leaves out the rows of a table without reporting a skip.
 package short

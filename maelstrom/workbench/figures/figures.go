@@ -1,5 +1,5 @@
 // Package figures computes the statistics of a test: latencies, outages, availability and message
-// counts. This package keeps working, but is not meant for use outside this repository.
+// counts. This package is for maelraft's own use.
 package figures
 
 import (

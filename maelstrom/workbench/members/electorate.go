@@ -1,5 +1,5 @@
-// Package members queries nodes for the cluster's membership and leader. This package keeps
-// working, but is not meant for use outside this repository.
+// Package members queries nodes for the cluster's membership and leader. This package is for
+// maelraft's own use.
 package members
 
 import (

@@ -1,6 +1,5 @@
 // Package network routes messages between nodes and clients as Maelstrom does, with delays and
-// faults, and records them in a journal. This package keeps working, but is not meant for use
-// outside this repository.
+// faults, and records them in a journal. This package is for maelraft's own use.
 package network
 
 import (

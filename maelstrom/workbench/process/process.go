@@ -1,6 +1,6 @@
 // Package process runs node programs. It starts them, writes to their stdin, validates their
 // output, monitors their memory, and kills them together with their child processes. This package
-// keeps working, but is not meant for use outside this repository.
+// is for maelraft's own use.
 package process
 
 import (

@@ -1,5 +1,5 @@
 // Package report presents the result of a test, on the terminal and as an HTML page with charts.
-// This package keeps working, but is not meant for use outside this repository.
+// This package is for maelraft's own use.
 package report
 
 import (

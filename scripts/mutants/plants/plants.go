@@ -1,7 +1,6 @@
 // Package plants applies the edits of plants.txt to the Raft in Python, which is beside that file
-// in maelstrom/workbench/testdata/raft. A plant is a bug or a correct variant. This package keeps
-// working, but is not meant for use outside this repository. The file has a block of lines for
-// each, and blank lines between blocks:
+// in maelstrom/workbench/testdata/raft. A plant is a bug or a correct variant. This package is for
+// maelraft's own use. The file has a block of lines for each, and blank lines between blocks:
 //
 //	refused-vote-resets-timer
 //	Is: Any RequestVote restarts the election timer, even one that is refused.

@@ -1,5 +1,5 @@
 // Package counters checks a replicated counter: its final value must be the sum of all adds. This
-// package keeps working, but is not meant for use outside this repository.
+// package is for maelraft's own use.
 package counters
 
 import (

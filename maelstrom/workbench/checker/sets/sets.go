@@ -1,6 +1,5 @@
 // Package sets checks grow-only sets: every node must eventually return every element that was
-// acknowledged, or that any read has returned. This package keeps working, but is not meant for use
-// outside this repository.
+// acknowledged, or that any read has returned. This package is for maelraft's own use.
 package sets
 
 import (

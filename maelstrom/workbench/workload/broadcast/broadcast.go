@@ -1,5 +1,5 @@
 // Package broadcast is the broadcast workload: every message must eventually reach every node. This
-// package keeps working, but is not meant for use outside this repository.
+// package is for maelraft's own use.
 package broadcast
 
 import (

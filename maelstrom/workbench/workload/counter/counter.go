@@ -1,5 +1,5 @@
 // Package counter implements the g-counter (grow-only) and pn-counter (up and down) workloads. This
-// package keeps working, but is not meant for use outside this repository.
+// package is for maelraft's own use.
 package counter
 
 import (

@@ -1,5 +1,5 @@
-// Package gset is the g-set workload: nodes replicate a grow-only set. This package keeps working,
-// but is not meant for use outside this repository.
+// Package gset is the g-set workload: nodes replicate a grow-only set. This package is for
+// maelraft's own use.
 package gset
 
 import (

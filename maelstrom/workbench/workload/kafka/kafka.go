@@ -1,5 +1,5 @@
 // Package kafka is the kafka workload: nodes replicate append-only logs, one for each key. This
-// package keeps working, but is not meant for use outside this repository.
+// package is for maelraft's own use.
 package kafka
 
 import (

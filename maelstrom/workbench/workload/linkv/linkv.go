@@ -1,5 +1,5 @@
 // Package linkv is the lin-kv workload: reads, writes and compare-and-sets on registers, which must
-// be linearizable. This package keeps working, but is not meant for use outside this repository.
+// be linearizable. This package is for maelraft's own use.
 package linkv
 
 import (

@@ -1,6 +1,6 @@
 // Package listappend is the txn-list-append workload: transactions read lists and append to them. A
 // list records the order of its appends, so a few reads reveal much of the order of transactions.
-// This package keeps working, but is not meant for use outside this repository.
+// This package is for maelraft's own use.
 package listappend
 
 import (

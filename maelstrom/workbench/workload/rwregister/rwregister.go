@@ -1,7 +1,7 @@
 // Package rwregister is the txn-rw-register workload: transactions read and write registers. A
 // register shows only its last write, so the order of most writes is unknown. The final reads add
 // evidence: the last writes to different keys must agree on one order of transactions. This package
-// keeps working, but is not meant for use outside this repository.
+// is for maelraft's own use.
 package rwregister
 
 import (

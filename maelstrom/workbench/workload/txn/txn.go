@@ -1,6 +1,6 @@
 // Package txn holds what the txn-list-append and txn-rw-register workloads share: the request, the
-// generator of transactions, and the check of the final state. This package keeps working, but is
-// not meant for use outside this repository.
+// generator of transactions, and the check of the final state. This package is for maelraft's own
+// use.
 package txn
 
 import (

@@ -1,5 +1,5 @@
 // Package uniqueids is the unique-ids workload: nodes must generate globally unique ids. This
-// package keeps working, but is not meant for use outside this repository.
+// package is for maelraft's own use.
 package uniqueids
 
 import (

@@ -1,5 +1,4 @@
-// Package peer implements our comparison node on etcd/raft. This package keeps working, but is not
-// meant for use outside this repository.
+// Package peer implements our comparison node on etcd/raft. This package is for maelraft's own use.
 //
 // One goroutine (node.loop) owns the RawNode, the state machine and every table. A reader goroutine
 // decodes stdin in order, and a writer goroutine drains stdout.
