@@ -59,9 +59,11 @@ func test(node, seed int) (none testFigures, _ error) {
 
 // nodeArguments returns the arguments of maelraft test that select a contestant.
 func nodeArguments(node int) ([]string, error) {
-	// The setting goes through env, so that the workbench keeps its own threads.
+	// The settings go through env, so that the workbench keeps its own. Our node raises its
+	// collector's percentage to 400 by itself.
 	onThreads := func(n int, program string) []string {
-		return []string{"--bin", "/usr/bin/env", "--", fmt.Sprint("GOMAXPROCS=", n), program}
+		threads := fmt.Sprint("GOMAXPROCS=", n)
+		return []string{"--bin", "/usr/bin/env", "--", threads, "GOGC=400", program}
 	}
 	switch node {
 	case ourNode:

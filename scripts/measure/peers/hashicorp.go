@@ -11,15 +11,16 @@ import (
 
 const hashicorpVersion = "v1.7.3"
 
-// hashicorpCluster is a cluster of hashicorp/raft nodes with the library's own in-memory stores and
+// hashicorpCluster is a cluster of hashicorp/raft nodes with a log in memory, and the library's own
 // pipelining transport.
 type hashicorpCluster struct {
 	nodes  []*hashicorp.Raft
 	leader *hashicorp.Raft
 }
 
-// hashicorpConfig turns on all batching. The thresholds for snapshots are the defaults, which are
-// close to ours, but the node checks them often enough to keep its log short.
+// hashicorpConfig turns on all batching, and turns off duplicate metrics. The thresholds for
+// snapshots are the defaults, which are close to ours, but the node checks them often enough to
+// keep its log short.
 func hashicorpConfig(id hashicorp.ServerID, clients int) *hashicorp.Config {
 	c := hashicorp.DefaultConfig()
 	c.LocalID, c.Logger = id, hclog.NewNullLogger()
@@ -29,6 +30,7 @@ func hashicorpConfig(id hashicorp.ServerID, clients int) *hashicorp.Config {
 	// default up to the largest that it allows.
 	c.BatchApplyCh, c.MaxAppendEntries = true, min(max(clients, c.MaxAppendEntries), 1024)
 	c.SnapshotInterval = 100 * time.Millisecond
+	c.NoLegacyTelemetry = true
 	return c
 }
 
@@ -46,9 +48,9 @@ func startHashicorp(clients int) (library, error) {
 	}
 	c := &hashicorpCluster{}
 	for i, member := range members.Servers {
-		store := hashicorp.NewInmemStore()
 		node, err := hashicorp.NewRaft(hashicorpConfig(member.ID, clients), &hashicorpCounter{},
-			store, store, hashicorp.NewInmemSnapshotStore(), transports[i])
+			&hashicorpLog{}, hashicorp.NewInmemStore(), hashicorp.NewInmemSnapshotStore(),
+			transports[i])
 		if err != nil {
 			return nil, err
 		}
