@@ -49,6 +49,9 @@ func goCommand(args ...string) error {
 // system describes how to run maelraft or etcd.
 type system struct {
 	name string
+	// loadEnv and loadFlags tune a node for throughput on shared cores. They cost memory, so a join
+	// does not use them.
+	loadEnv, loadFlags []string
 	// command returns the command line of node i.
 	command func(c *cluster, i int) []string
 	// isLeader queries a node's status.
@@ -70,6 +73,13 @@ var maelraft = system{
 
 var etcd = system{
 	name: "etcd",
+	// The log is synced as by default. The flags only postpone the snapshots and the commits of the
+	// backend, which etcd recovers from that log.
+	loadEnv: []string{"GOGC=400", "GOMAXPROCS=1"},
+	loadFlags: []string{
+		"--backend-batch-interval", "1s", "--backend-batch-limit", "100000",
+		"--snapshot-count", "100000",
+	},
 	command: func(c *cluster, i int) []string {
 		n := c.nodes[i]
 		client, peer := "http://"+n.Address, "http://"+c.peers[i].Address
@@ -128,7 +138,10 @@ func (s system) start(dir string) (*cluster, error) {
 }
 
 // run starts or restarts a node.
-func (c *cluster) run(i int) error { return c.nodes[i].StartCommand(c.command(c, i)) }
+func (c *cluster) run(i int) error {
+	argv := slices.Concat([]string{"env"}, c.loadEnv, c.command(c, i), c.loadFlags)
+	return c.nodes[i].StartCommand(argv)
+}
 
 // leader waits until a node reports that it is the leader, and returns its index.
 func (c *cluster) leader() (i int, err error) {
