@@ -41,6 +41,7 @@ func TestMeasureDrawn(t *testing.T) {
 		p.other, p.otherName = readTallies(t, *against, first, last), "Before"
 	} else {
 		p.other, p.otherName = runDrawn(t, first, last, peerNode, false), "Peer"
+		p.withoutRelays = runDrawn(t, first, last, ourNodeWithoutRelays, true)
 	}
 	p.ours = runDrawn(t, first, last, ourNode, true)
 

@@ -19,7 +19,7 @@ const root, page, heading = "../../..", "results/node.md", "## Fixed scenarios"
 var (
 	enabled = flag.Bool("measure", false, "run the benchmark, and rewrite "+page)
 	filter  = flag.String("rows", "", "run the scenarios that match this `regexp`, and only print")
-	seeds   = flag.String("seeds", "201-216", "the `first-last` seed; tune the node on other ones")
+	seeds   = flag.String("seeds", "201-264", "the `first-last` seed; tune the node on other ones")
 )
 
 func TestMain(m *testing.M) {

@@ -16,28 +16,43 @@ import (
 type contestant func(*test) process.Launcher
 
 // ourNode is maelraft with the defaults of its command line, and a data directory under kills.
-func ourNode(t *test) process.Launcher {
-	return pausable(func(_ context.Context, in io.Reader, out, errs io.Writer) error {
-		o := maelstrom.Options{Thrifty: true, Copies: !t.noCopies}
-		o.Seed = t.seed*1000 + uint64(time.Now().UnixNano()) // a restart draws other timeouts
-		if t.hasKills() {
-			o.DataDir = filepath.Join(t.dir, "data", "{node}")
-		}
-		if t.script != nil { // the clients' timeout does not follow a script's delays
-			o.ClientTimeout = int(t.timeout.Milliseconds())
-		}
-		return maelstrom.Serve(in, out, errs, o)
+func ourNode(t *test) process.Launcher { return pausable(t.serve) }
+
+// ourNodeWithoutRelays is ourNode, but reaches its peers only directly, as the peer does.
+func ourNodeWithoutRelays(t *test) process.Launcher {
+	return pausable(func(ctx context.Context, in io.Reader, out, errs io.Writer) error {
+		return t.serve(ctx, in, &relayFilter{out: out}, errs)
 	})
+}
+
+func (t *test) serve(_ context.Context, in io.Reader, out, errs io.Writer) error {
+	o := maelstrom.Options{Thrifty: true, Copies: !t.noCopies}
+	o.Seed = t.seed*1000 + uint64(time.Now().UnixNano()) // a restart draws other timeouts
+	if t.hasKills() {
+		o.DataDir = filepath.Join(t.dir, "data", "{node}")
+	}
+	if t.script != nil { // the clients' timeout does not follow a script's delays
+		o.ClientTimeout = int(t.timeout.Milliseconds())
+	}
+	return maelstrom.Serve(in, out, errs, o)
+}
+
+// peerConfig tunes the comparison node for a scenario. results/node.md states the rule, and how it
+// was chosen.
+func peerConfig(s scenario) peer.Config {
+	const electionLatencies, heartbeatsPerElection = 5, 3
+	electionTimeout := max(detection, electionLatencies*s.majorityLatency())
+	cfg := peer.DefaultConfig()
+	cfg.Tick = electionTimeout / time.Duration(cfg.Election)
+	cfg.Heartbeat = cfg.Election / heartbeatsPerElection
+	cfg.Hold = s.timeout * 9 / 10
+	cfg.FirstCampaigns = s.script != nil
+	return cfg
 }
 
 // peerNode is the comparison node. Its log outlives a kill.
 func peerNode(t *test) process.Launcher {
-	cfg := peer.DefaultConfig()
-	cfg.FirstCampaigns = t.script != nil
-	if t.tunesPeer() {
-		cfg.Tick = 6 * t.latency / time.Duration(cfg.Election)
-		cfg.Hold = t.timeout * 9 / 10
-	}
+	cfg := peerConfig(t.scenario)
 	nodes := map[string]process.Launcher{}
 	for _, id := range protocol.Names(t.nodes) {
 		state := &peer.State{}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 )
 
 // tally is what the totals need of a drawn scenario. It is stored as JSON, for the comparison with
@@ -75,39 +76,62 @@ func (f total) of(all []tally) (value float64, pulls []float64) {
 type pairs struct {
 	ours, other []tally
 	otherName   string
+	// withoutRelays is a third run, of our node, or nil. Only its totals are shown.
+	withoutRelays []tally
 }
 
 // enoughScenarios is how many it takes for a verdict. With fewer, the margin itself is chance.
 const enoughScenarios = 20
 
-// totalsTable returns the totals of both runs in Markdown. The margin is two standard errors of the
-// paired differences, so a difference that only one scenario causes stays within it.
+// totalsTable returns the totals in Markdown: a row for each run, and three that compare ours with
+// the other. The margin is two standard errors of the paired differences, so a difference that only
+// one scenario causes stays within it.
 func (p pairs) totalsTable() string {
-	table := line("Figure", "Ours", p.otherName, "Ratio", "Difference", "Ours is") +
-		"|---|--:|--:|--:|--:|---|\n"
+	names, ratios := []string{""}, []string{"Ours / " + strings.ToLower(p.otherName)}
+	differences, verdicts := []string{"Difference"}, []string{"Ours is"}
 	for _, f := range totals {
-		ours, ourPulls := f.of(p.ours)
-		other, otherPulls := f.of(p.other)
-		var variance float64
-		for i := range ourPulls {
-			variance += math.Pow(ourPulls[i]-otherPulls[i], 2)
-		}
-		margin := 2 * math.Sqrt(variance)
-		var ratio, verdict string
-		if other > 0 {
-			ratio = decimal(ours / other)
-		}
-		switch {
-		case len(p.ours) < enoughScenarios:
-		case ours-other > margin:
-			verdict = "**worse**"
-		case other-ours > margin:
-			verdict = "better"
-		}
-		difference := fmt.Sprintf("%+.2f ± %.2f", ours-other, margin)
-		table += line(f.name, decimal(ours), decimal(other), ratio, difference, verdict)
+		ratio, difference, verdict := p.compare(f)
+		names, ratios = append(names, f.name), append(ratios, ratio)
+		differences, verdicts = append(differences, difference), append(verdicts, verdict)
 	}
-	return table
+	table := line(names...) + "|---" + strings.Repeat("|--:", len(totals)) + "|\n" +
+		totalsRow("Ours", p.ours)
+	if p.withoutRelays != nil {
+		table += totalsRow("Ours without relays", p.withoutRelays)
+	}
+	return table + totalsRow(p.otherName, p.other) +
+		line(ratios...) + line(differences...) + line(verdicts...)
+}
+
+func totalsRow(name string, all []tally) string {
+	cells := []string{name}
+	for _, f := range totals {
+		value, _ := f.of(all)
+		cells = append(cells, decimal(value))
+	}
+	return line(cells...)
+}
+
+// compare returns the cells that compare a total of ours with that of the other run.
+func (p pairs) compare(f total) (ratio, difference, verdict string) {
+	ours, ourPulls := f.of(p.ours)
+	other, otherPulls := f.of(p.other)
+	var variance float64
+	for i := range ourPulls {
+		variance += math.Pow(ourPulls[i]-otherPulls[i], 2)
+	}
+	margin := 2 * math.Sqrt(variance)
+	if other > 0 {
+		ratio = decimal(ours / other)
+	}
+	switch {
+	case len(p.ours) < enoughScenarios:
+	case ours-other > margin:
+		verdict = "**worse**"
+	case other-ours > margin:
+		verdict = "better"
+	}
+	return ratio, fmt.Sprintf("%+.2f ± %.2f", ours-other, margin), verdict
 }
 
 // worstTable returns in Markdown, for each total, up to count scenarios in which ours is furthest
