@@ -1,6 +1,6 @@
 // Package minimal is a whole lin-kv node in one file: Maelstrom's official Go client carries Raft
 // RPCs and client requests into package core, behind one mutex. `maelraft minimal` runs it. This
-// package is for maelraft's own use.
+// package is for readers.
 //
 // Read it from top to bottom, with Figure 2 of https://raft.github.io/raft.pdf beside you. Package
 // core has the rules of that figure. This file gives it a clock, a network, a disk and a state
