@@ -31,9 +31,11 @@
 // A program may leave Seen zero, if each client's IDs increase. The driver then has Machine.Prepare
 // set it, unless an answer with that ID or a higher one has been evicted for that client. So a
 // retry gets its answer or Forgotten, however late it comes. That costs one name and ID for each
-// client that the machine has ever had. Release 3 did not record those IDs. For the answers
-// that it has evicted, the guarantee holds only if their IDs are below those that it still stores.
-// If it may have evicted all answers of a client, the program must set Seen.
+// client that the machine has ever had.
+//
+// This paragraph concerns only a state that release 3 has written, which lacks those IDs. For the
+// answers that release 3 has evicted, the guarantee holds only if their IDs are below those that
+// the state still has. If it may have evicted all answers of a client, the program must set Seen.
 //
 // A program that sets Seen has a bounded state, and may use IDs in any order. But if a client's
 // retry gets a new Seen, only the stored answer protects it: it is not executed twice as long as

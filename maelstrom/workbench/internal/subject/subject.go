@@ -12,7 +12,7 @@ import (
 	"maelraft/maelstrom/workbench/protocol"
 )
 
-// Kind is the kind of a Subject. It is "" only for a released sentence without special meaning.
+// Kind is the kind of a Subject. It is "" only for a stored sentence without special meaning.
 type Kind string
 
 // The kinds, each with the meaning of its Name. results.json stores these values.

@@ -1,4 +1,4 @@
-// Package wording writes and reads the texts that a released format stores without fields. Each
+// Package wording writes and reads the texts that a run's files store without fields. Each
 // parser stands beside its writer and shares its words, so that the two cannot drift apart.
 package wording
 
