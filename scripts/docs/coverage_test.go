@@ -32,7 +32,7 @@ func TestTroubleshootingHasEveryAlertAndCapitalizedLogLine(t *testing.T) {
 }
 
 func TestEachPackageIsListedOrSaysThatItIsNotForUsers(t *testing.T) {
-	const notice = "This package is for " // usually "maelraft's own use."
+	notice := regexp.MustCompile(`This package is for (maelraft's own use|readers)\.`)
 	listed := map[string]bool{}
 	row := regexp.MustCompile("(?m)^\\| `maelraft/([\\w/]+)` \\|")
 	for _, m := range row.FindAllStringSubmatch(readFile(t, root, "docs/library.md"), -1) {
@@ -41,7 +41,7 @@ func TestEachPackageIsListedOrSaysThatItIsNotForUsers(t *testing.T) {
 	comments := packageComments(t)
 	for dir, comment := range comments {
 		first, _, _ := strings.Cut(comment, "\n\n")
-		if hasNotice := strings.Contains(withoutLayout(first), notice); hasNotice == listed[dir] {
+		if hasNotice := notice.MatchString(withoutLayout(first)); hasNotice == listed[dir] {
 			t.Errorf("%s: listed in docs/library.md: %v; its first paragraph has %q: %v",
 				dir, listed[dir], notice, hasNotice)
 		}
