@@ -46,7 +46,7 @@ func TestRunsOfReleases(t *testing.T) {
 	t.Parallel()
 	for release, operations := range map[string]int{
 		"d6e2edc": 28, "87d5c25": 41, "287e0d9b": 41, "e26bd8bd": 41, "88b39656": 41,
-		"914abdb4": 41, "1111f312": 41, "04d31660": 41,
+		"914abdb4": 41, "1111f312": 41, "04d31660": 41, "91403824": 41,
 	} {
 		dir := copyRun(t, release, "valid")
 		r := checkPath(t, dir)
