@@ -15,6 +15,8 @@ type spelling struct {
 	isEDN, lacksTimes, lacksIndexes bool
 	// isSealed announces a checksum, which the text lacks. isText writes Jepsen's text lines.
 	isSealed, isText bool
+	// lacksInvocations writes only the completions, which transactions allow.
+	lacksInvocations bool
 	// draws, if set, varies each number, string, set and map, and the value of each failure.
 	draws *rand.Rand
 }
@@ -38,6 +40,9 @@ func (s spelling) lines(h *drawnHistory) (lines []string) {
 		lines = append(lines, s.value(header)+"\n")
 	}
 	for i, e := range h.events {
+		if s.lacksInvocations && e.kind == "invoke" {
+			continue
+		}
 		fields := s.fields(h, e)
 		if !s.lacksIndexes {
 			fields["index"] = i
@@ -71,7 +76,7 @@ func (s spelling) fields(h *drawnHistory, e drawnEvent) map[string]any {
 	case e.isFinal && h.workload != "g-set" && h.workload != "kafka": // as Maelstrom marks them
 		fields["final?"] = true
 	}
-	if e.kind == "fail" || e.kind == "info" {
+	if (e.kind == "fail" || e.kind == "info") && !s.lacksInvocations {
 		switch s.choose("repeated", "null", "absent") {
 		case "null":
 			fields["value"] = nil

@@ -1,6 +1,7 @@
 package workbench
 
 import (
+	"fmt"
 	"io"
 	"math/rand/v2"
 	"slices"
@@ -152,6 +153,12 @@ func TestAnotherSpellingGetsTheSameVerdict(t *testing.T) {
 					draws: draws,
 				})
 			}
+			if options.IsTransactional(workload) && h.origin != fromBench {
+				c.checkWithoutInvocations(*h, spelling{
+					isEDN: draws.IntN(2) == 0, lacksTimes: draws.IntN(2) == 0,
+					lacksIndexes: draws.IntN(2) == 0, draws: draws,
+				})
+			}
 		}
 	})
 }
@@ -169,6 +176,61 @@ func (c textChecker) checkSpelling(h *drawnHistory, want CheckedHistory, s spell
 		c.Fatalf("strict %s and official %s, want %s and %s\n%v\n%v\n%s\n%s", got.Strict, got.Official,
 			want.Strict, want.Official, got.Reasons, want.Reasons, text, spelling{}.lines(h))
 	}
+}
+
+// checkWithoutInvocations compares a history that has only completions with one in which all
+// transactions are invoked at the start, and so are concurrent.
+func (c textChecker) checkWithoutInvocations(h drawnHistory, s spelling) {
+	var invocations, completions []drawnEvent
+	for i, e := range h.events {
+		if e.kind == "invoke" || e.process < 0 {
+			continue
+		}
+		e.process = i
+		completions = append(completions, e)
+		e.kind, e.cause, e.at = "invoke", "", 0
+		invocations = append(invocations, e)
+	}
+	h.origin = fromJepsen
+	s.lacksInvocations = true
+	h.events = slices.Concat(invocations, completions)
+	want := c.mustCheck(strings.Join(spelling{}.lines(&h), ""), &h)
+	if !h.isFaulty && want.Strict != checker.Valid {
+		c.Fatalf("a correct cluster has %v:\n%s", want.Reasons, spelling{}.lines(&h))
+	}
+	c.checkSpelling(&h, want, s)
+}
+
+func TestTransactionsWithoutInvocations(t *testing.T) {
+	t.Parallel()
+	const valid, invalid, unknown = checker.Valid, checker.Invalid, checker.Unknown
+	var cases []formCase
+	for _, c := range []struct {
+		outcome, value, read, model string
+		want                        checker.Verdict
+		says                        string
+	}{
+		{"info", "[[:append 1 7]]", "[7]", "serializable", valid, ""},
+		{"info", "[[:r 2] [:w 1 7]]", "7", "serializable", valid, ""},
+		{"info", "[[:append 1 7]]", "[8]", "serializable", invalid, "phantom-element"},
+		{"fail", "[[:w 1 7]]", "7", "read-uncommitted", valid, ""},
+		{"fail", "[[:append 1 7]]", "[7]", "read-committed", invalid, "G1a"},
+		{"info", ":timeout", "[7]", "serializable", unknown, "add that value"},
+		{"info", "nil", "7", "serializable", unknown, "add that value"},
+		{"info", "[[:append 1 nil]]", "[7]", "serializable", unknown, "add that value"},
+		{"fail", "nil", "[7]", "read-uncommitted", unknown, "add that value"},
+		{"fail", "nil", "[7]", "read-committed", invalid, "phantom-element"},
+		{"ok", "[]", "[7]", "serializable", invalid, "satisfies no consistency model"},
+		{"info", ":timeout", "nil", "serializable", valid, ""},
+	} {
+		cases = append(cases, formCase{
+			name: fmt.Sprint(c.outcome, " ", c.value, " ", c.read, " ", c.model),
+			text: fmt.Sprintf("{:process 0 :type :%s :f :txn :value %s}\n"+
+				"{:process 1 :type :ok :f :txn :value [[:r 1 %s]]}\n", c.outcome, c.value, c.read),
+			opts: CheckOptions{ConsistencyModels: c.model}, want: c.want, says: c.says,
+		})
+	}
+	checkForms(t, cases)
 }
 
 // The drawn histories seldom or never have these forms.

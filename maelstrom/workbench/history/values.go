@@ -35,6 +35,17 @@ func (r *Reader) setValue(o *Op, e lineEvent) error {
 	return r.handleMisfit(o, e, s)
 }
 
+// impliedInvocation returns the event that stands for the invocation of a transaction in a file
+// that has only completions. A completion that is not OK has no result, but its value is then the
+// only record of its writes, unless the test has put the error in its place.
+func impliedInvocation(completion lineEvent) lineEvent {
+	e := completion
+	if Outcome(e.Type) != OK && isTransaction(e.Value) && isProper(gjson.ParseBytes(e.Value)) {
+		e.Type = Invocation
+	}
+	return e
+}
+
 // handleMisfit refuses a value that does not fit its signature. If it is a node's reply that a test
 // has recorded, it counts as a violation of the protocol instead.
 func (r *Reader) handleMisfit(o *Op, e lineEvent, s signature) error {

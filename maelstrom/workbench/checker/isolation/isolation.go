@@ -54,7 +54,7 @@ func (c Checker) Strongest(transactions []Transaction) []Model {
 }
 
 // Classify is like Strongest, and also reports whether the history violates all stronger models. It
-// may not if a search has reached its limit.
+// may not if a check is undecided, as when a search has reached its limit.
 func (c Checker) Classify(transactions []Transaction) (strongest []Model, isExact bool) {
 	isExact = true
 	// One graph serves all models that forbid aborted reads.
@@ -72,10 +72,14 @@ func (c Checker) Classify(transactions []Transaction) (strongest []Model, isExac
 		}
 	}
 	c.Models = []Model{ReadUncommitted}
-	if len(strongest) == 0 && c.Check(transactions).Verdict == checker.Valid {
-		strongest = c.Models
+	if len(strongest) > 0 {
+		return strongest, isExact
 	}
-	return strongest, isExact
+	verdict := c.Check(transactions).Verdict
+	if verdict == checker.Valid {
+		return c.Models, isExact
+	}
+	return nil, verdict == checker.Invalid
 }
 
 // verdictUnder judges the graph anew, under one model.
@@ -104,7 +108,13 @@ func (c Checker) analyze(transactions []Transaction) (a *analysis, ok bool) {
 		return a, false
 	}
 	a.found.Verdict = checker.Valid
+	a.hasUnrecordedWriter = slices.ContainsFunc(transactions, a.mayHaveUnrecordedWrites)
 	a.collectReads()
+	if a.lacksWrites {
+		a.found.GiveUp("a read has a value that no recorded transaction wrote, and the history " +
+			"omits the value of a transaction that timed out or failed; add that value")
+		return a, false
+	}
 	if why := a.judgePhantomsLikeElle(); why != "" {
 		a.found = checker.Reading{Verdict: checker.Unknown, Doubts: []string{why}}
 		return a, false
@@ -161,6 +171,9 @@ type analysis struct {
 	keys      []*key
 	byKey     map[int]*key
 	readCount int32 // number of reads processed
+	// If a transaction may have unrecorded writes, a value without a writer is no phantom. A read
+	// of such a value sets lacksWrites.
+	hasUnrecordedWriter, lacksWrites bool
 	// isSettled marks the transactions that had committed before the final reads, as far as known.
 	isSettled []bool
 	graph     graph
@@ -225,6 +238,15 @@ func (a *analysis) mayHaveCommitted(n int32) bool {
 // mayBeDirty reports whether a read of a transaction's write leaves open that it has committed.
 func (a *analysis) mayBeDirty(n int32) bool {
 	return a.transactions[n].Outcome == history.Info && !a.forbids(AbortedRead) && !a.LikeElle
+}
+
+// mayHaveUnrecordedWrites reports whether the history omits the micro-operations of a transaction
+// whose writes the models allow a read to return.
+func (a *analysis) mayHaveUnrecordedWrites(t Transaction) bool {
+	if t.MicroOps != nil || t.Outcome == history.OK {
+		return false
+	}
+	return t.Outcome == history.Info || !a.forbids(AbortedRead)
 }
 
 // collectWrites indexes all writes. It gives up and returns false if a value was written twice to

@@ -189,11 +189,16 @@ func (a *analysis) findWrite(value keyValue) (id int32, known bool) {
 
 // phantom handles a value that no transaction wrote, in a read of the given length.
 func (a *analysis) phantom(by int32, k *key, value, length int) {
-	if !a.LikeElle {
+	switch {
+	case a.LikeElle:
+		if length > k.longestPhantom {
+			k.longestPhantom, k.phantomReader = length, by
+		}
+	case a.hasUnrecordedWriter:
+		a.lacksWrites = true
+	default:
 		a.report(Phantom, []int32{by}, "T1 read %d in key %d, which no transaction wrote",
 			value, k.name)
-	} else if length > k.longestPhantom {
-		k.longestPhantom, k.phantomReader = length, by
 	}
 }
 
