@@ -25,7 +25,11 @@ func (m *Machine[C, R]) warnIfAltered(result *R) {
 		return
 	}
 	left := inspection(maxInspected)
-	if cause := left.alteration(reflect.ValueOf(result).Elem()); cause != "" {
+	cause := left.alteration(reflect.ValueOf(result).Elem())
+	if cause == "" && !isComparable(*result) {
+		cause = "an interface holds a map or a slice"
+	}
+	if cause != "" {
 		m.hasWarned = true
 		m.log().Warn("JSON cannot carry a result: once a node has restored it from a snapshot, "+
 			"a retry there gets an altered result or session.Forgotten",

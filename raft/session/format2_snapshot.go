@@ -38,7 +38,7 @@ func (t *oldTable[R]) prefix() []byte {
 }
 
 func (t *oldTable[R]) encode() []byte {
-	texts, results := numbering{numbers: map[string]uint64{}}, map[stored[R]]uint64{}
+	results := newResultNumbering[R]()
 	out := binary.AppendUvarint(nil, uint64(t.byLast.Len()))
 	for e := t.byLast.Front(); e != nil; e = e.Next() {
 		c := e.Value.(*oldClient[R])
@@ -47,17 +47,12 @@ func (t *oldTable[R]) encode() []byte {
 			out = binary.AppendUvarint(out, n)
 		}
 		for _, a := range c.answers {
-			result, known := results[a.result]
-			if !known {
-				result = texts.number(a.result.text())
-				results[a.result] = result
-			}
 			out = binary.LittleEndian.AppendUint64(binary.AppendUvarint(out, a.id), a.digest)
-			out = binary.AppendUvarint(out, result)
+			out = binary.AppendUvarint(out, results.number(&a.result))
 		}
 	}
 	head := binary.AppendUvarint([]byte{versionMixed}, uint64(t.evicted))
-	return append(texts.appendTo(head), out...)
+	return append(results.texts.appendTo(head), out...)
 }
 
 // readOldTable reads the table that follows the version of either form.

@@ -68,7 +68,7 @@ func (r *rawResult) UnmarshalJSON(text []byte) error {
 }
 
 // decodeResults reads the results of a snapshot.
-func decodeResults[R any](r *reader) (results []stored[R]) {
+func decodeResults[R comparable](r *reader) (results []stored[R]) {
 	for range r.items {
 		var result stored[R]
 		if text := r.bytes(r.number()); r.err == nil {
@@ -81,14 +81,14 @@ func decodeResults[R any](r *reader) (results []stored[R]) {
 
 // restoreResult returns the result that a text stands for, which may be lost. It fails if no value
 // of the type R can have had that text.
-func restoreResult[R any](text []byte) (stored[R], error) {
+func restoreResult[R comparable](text []byte) (stored[R], error) {
 	var s stored[R]
 	err := withoutPanic(func() error { return json.Unmarshal(text, &s.value) })
 	// Size must depend only on what JSON carries, but may not expect the rest to be missing.
 	var size int
 	err = cmp.Or(err, withoutPanic(func() error { size = s.size(); return nil }))
-	// Every result in a snapshot has been the key of a map. So if an interface now holds a map or a
-	// slice, it has held another type.
+	// If an interface now holds a map or a slice, it may have held a struct or an array. A caller
+	// that asserts that type, or compares the result, would panic.
 	if err == nil && isComparable(s.value) {
 		return s, nil
 	}
@@ -98,8 +98,12 @@ func restoreResult[R any](text []byte) (stored[R], error) {
 	return stored[R]{lost: &lostResult{string(text), size}}, nil
 }
 
-func isComparable(value any) bool {
-	return withoutPanic(func() error { _ = map[any]bool{}[value]; return nil }) == nil
+// isComparable reports whether a value can be the key of a map. It cannot if one of its interfaces
+// holds a map or a slice.
+func isComparable[R comparable](value R) (is bool) {
+	defer func() { is = recover() == nil }()
+	_ = map[R]bool(nil)[value]
+	return true
 }
 
 func withoutPanic(f func() error) (err error) {

@@ -176,8 +176,9 @@ var (
 //
 // The digest runs before each Apply, and for each retry. A result's Size runs when the result is
 // stored or evicted, and its JSON methods for each snapshot and restore. MarshalJSON may run
-// concurrently with Apply, while a snapshot is written. The methods Known, Prepare, Skip and
-// Charged of inner are never called.
+// concurrently with Apply, while a snapshot is written. So inner must not modify a map, a slice or
+// the target of a pointer once a result refers to it. The methods Known, Prepare, Skip and Charged
+// of inner are never called.
 func New[C any, R comparable](inner Inner[C, R], digest func(C) uint64, limits Limits) (*Machine[C, R], error) {
 	limits.Answers = cmp.Or(limits.Answers, DefaultAnswers)
 	limits.NameBytes = cmp.Or(limits.NameBytes, DefaultNameBytes)

@@ -189,29 +189,46 @@ func (n *numbering) appendTo(out []byte) []byte {
 	return append(binary.AppendUvarint(out, uint64(len(n.numbers))), n.texts...)
 }
 
-// encode serializes everything but the wrapped machine. It deduplicates results by their JSON text,
-// because a decoder could not distinguish two results with the same text.
+// resultNumbering numbers results by their JSON text, because a decoder could not distinguish two
+// results with the same text.
+type resultNumbering[R comparable] struct {
+	texts numbering
+	known map[stored[R]]uint64 // avoids marshaling the same result twice
+}
+
+func newResultNumbering[R comparable]() resultNumbering[R] {
+	return resultNumbering[R]{numbering{numbers: map[string]uint64{}}, map[stored[R]]uint64{}}
+}
+
+func (n *resultNumbering[R]) number(result *stored[R]) uint64 {
+	if !isComparable(result.value) {
+		return n.texts.number(result.text())
+	}
+	number, isKnown := n.known[*result]
+	if !isKnown {
+		number = n.texts.number(result.text())
+		n.known[*result] = number
+	}
+	return number
+}
+
+// encode serializes everything but the wrapped machine.
 func encode[R comparable](forgotten raft.Index, answers []*answer[R]) []byte {
 	const perAnswer = 16 // an estimate, in bytes
-	clients, texts := numbering{numbers: map[string]uint64{}}, numbering{numbers: map[string]uint64{}}
-	results := map[stored[R]]uint64{} // avoids marshaling the same result twice
+	clients := numbering{numbers: map[string]uint64{}}
+	results := newResultNumbering[R]()
 	out := make([]byte, 0, len(answers)*perAnswer)
 	last := forgotten
 	for _, a := range answers {
-		result, known := results[a.result]
-		if !known {
-			result = texts.number(a.result.text())
-			results[a.result] = result
-		}
 		out = binary.AppendUvarint(out, clients.number(a.client))
 		out = binary.AppendUvarint(out, a.id)
 		out = binary.AppendUvarint(out, uint64(a.index-last))
 		out = binary.LittleEndian.AppendUint64(out, a.digest)
-		out = binary.AppendUvarint(out, result)
+		out = binary.AppendUvarint(out, results.number(&a.result))
 		last = a.index
 	}
 	head := binary.AppendUvarint([]byte{version}, uint64(forgotten))
-	head = texts.appendTo(clients.appendTo(head))
+	head = results.texts.appendTo(clients.appendTo(head))
 	return append(binary.AppendUvarint(head, uint64(len(answers))), out...)
 }
 
