@@ -3,7 +3,6 @@ package servicetest
 import (
 	"fmt"
 	"os"
-	"regexp"
 	"slices"
 	"testing"
 	"time"
@@ -66,7 +65,6 @@ func contained(timeout time.Duration, f func() string) (string, error) {
 func retryWarning(s node.Service, requests []machinecheck.Request) string {
 	isRead := func(r machinecheck.Request) bool { return r.IsRead }
 	writes := slices.DeleteFunc(slices.Clone(requests), isRead)
-	awaitNewStamps(writes)
 	answer := s.NewAnswerer()
 	for _, r := range writes {
 		first, _ := answer(r.Text, r.Entry)
@@ -81,18 +79,6 @@ func retryWarning(s node.Service, requests []machinecheck.Request) string {
 		}
 	}
 	return ""
-}
-
-// awaitNewStamps waits for the next second if Decode may have put the current one into a command,
-// as a Unix time or as a date.
-func awaitNewStamps(writes []machinecheck.Request) {
-	now := time.Now().Truncate(time.Second)
-	stamp := regexp.MustCompile(fmt.Sprintf(`%d|\b%d`, now.Unix(), now.Year()))
-	for _, r := range writes {
-		if stamp.Match(r.Entry) {
-			time.Sleep(time.Until(now.Add(time.Second)))
-		}
-	}
 }
 
 // retry returns the reply to a retry at another node, and the advice in case that reply is wrong.

@@ -59,17 +59,13 @@ func TestRetriesOnlyWarn(t *testing.T) {
 	limit := time.Now().Add(time.Hour).UnixMilli()
 	put := fmt.Sprintf(`{"type":"put","key":"a","data":"QUFB","now":%d}`, limit)
 
-	noDigest := stamped(func(command) (int64, error) { return time.Now().Unix(), nil })
+	noDigest := counting()
 	noDigest.Digest = nil
 	fromCommand, replyPanics, namesNode := counting(), counting(), with(hooks{})
 	fromCommand.Reply = func(c command, _ result) (any, error) { return result{N: c.Now}, nil }
 	replyPanics.Reply = func(command, result) (any, error) { panic("always") }
 	namesNode.Decode = func(r service.Request) (command, error) {
 		return command{Type: "put", Key: r.Node}, nil
-	}
-	dated := with(hooks{})
-	dated.Decode = func(service.Request) (command, error) {
-		return command{Type: "put", Key: time.Now().Format(time.RFC1123)}, nil
 	}
 	calls, tokens, last := 0, []int64{1, 2}, time.Now()
 
@@ -78,8 +74,7 @@ func TestRetriesOnlyWarn(t *testing.T) {
 		want    string // empty if there must be no warning
 	}{
 		"sound":                  {counting(), ""},
-		"seconds without Digest": {noDigest, adviceDigest},
-		"a date without Digest":  {dated, adviceDigest},
+		"a stamp without Digest": {noDigest, adviceDigest},
 		"names its node":         {namesNode, adviceDigest},
 		"reply from the command": {fromCommand, adviceReply},
 		"reply panics":           {replyPanics, ""},
