@@ -11,7 +11,6 @@ import (
 	"maelraft/maelstrom/internal/base/printable"
 	"maelraft/maelstrom/internal/base/signals"
 	"maelraft/maelstrom/workbench/internal/exit"
-	"maelraft/maelstrom/workbench/internal/options"
 	"maelraft/maelstrom/workbench/internal/series"
 	"maelraft/maelstrom/workbench/internal/shell"
 	"maelraft/maelstrom/workbench/report"
@@ -24,6 +23,7 @@ type TestCommand struct {
 	Seeds     string `help:"Run a campaign: one test for each seed of a range such as 1..100, then a summary with a command to repeat each failure (docs/campaigns.md)." placeholder:"A..B"`
 	Parallel  int    `help:"With --seeds: number of tests to run at a time." default:"1" placeholder:"N"`
 	Options   `embed:""`
+	parserHooks
 }
 
 // job returns what the command line asks for.
@@ -38,29 +38,6 @@ func (t TestCommand) job(command *kong.Context) series.Job {
 		}
 	}
 	return j
-}
-
-// BeforeApply makes Validate check the options with their defaults, and keep the plan that it
-// reads. kong calls it.
-//
-// Some defaults depend on other flags, and kong calls Validate of the embedded Options on a copy
-// that knows nothing of them. A method of TestCommand cannot hide that one from kong.
-func (t *TestCommand) BeforeApply(command *kong.Context) error {
-	flags := (*options.Flags)(&t.Options)
-	flags.Redirect(func(typed options.Flags) error {
-		j := t.job(command)
-		j.Request = j.ReadPlan()
-		flags.KeepPlan(j.Request)
-		j.Flags = Options(typed).request().Flags
-		return j.Validate()
-	})
-	return nil
-}
-
-// AfterApply undoes BeforeApply. kong calls it.
-func (t *TestCommand) AfterApply() error {
-	(*options.Flags)(&t.Options).Redirect(nil)
-	return nil
 }
 
 // Refused prints the document of --json for a command line that was parsed but is not valid.

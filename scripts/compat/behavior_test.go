@@ -55,6 +55,18 @@ func testBehavior(t *testing.T, release compat.Release) {
 		total, strings.Join(counts, ", "), len(exceptions))
 }
 
+func TestBehaviorOfUsersPrograms(t *testing.T) {
+	if !*behavior {
+		t.Skip("make compat runs this test")
+	}
+	s := suite{source: filepath.Join("testdata", "programs"), work: t.TempDir()}
+	passed, err := s.check()
+	if err != nil || passed == 0 {
+		t.Fatalf("%d tests passed: %v", passed, err)
+	}
+	t.Logf("%d tests passed", passed)
+}
+
 func readExceptions(t *testing.T, release compat.Release) []exception {
 	path := filepath.Join(release.Dir(), exceptionsFile)
 	text, err := os.ReadFile(path)

@@ -24,6 +24,8 @@ func ReadFile(path string) (string, error) {
 		return "", errors.Unwrap(err) // the caller names the file
 	}
 	defer func() { _ = file.Close() }() // it is only read
+	// On macOS, /dev/stdin shares the position of the file behind it, which may have been read.
+	_, _ = file.Seek(0, io.SeekStart) // a pipe has no position
 	content, err := io.ReadAll(io.LimitReader(file, maxMiB<<20+1))
 	if err != nil {
 		return "", errors.Unwrap(err)

@@ -16,11 +16,12 @@ import (
 // recoverySeconds is how long a test that a plan has extended lasts after the plan's last time.
 const recoverySeconds = 5
 
-// planFile is the file of Flags.NemesisPlan. It is read only once, because it may be a pipe, or lie
-// in store/latest, which the next test replaces.
+// planFile is the file of Flags.NemesisPlan. A series reads it only once, because it may be a pipe,
+// or lie in store/latest, which the next test replaces.
 type planFile struct {
 	spec.Plan
-	err error // why the file is no plan; Validate reports it
+	err      error // why the file is no plan; Validate reports it
+	isStream bool  // the file cannot be read again
 }
 
 // ReadPlan returns the request with the content of NemesisPlan. It reads the file unless the
@@ -29,7 +30,7 @@ func (o Request) ReadPlan() Request {
 	if o.NemesisPlan == o.plan.Path {
 		return o
 	}
-	o.plan = planFile{Plan: spec.Plan{Path: o.NemesisPlan}}
+	o.plan = planFile{Plan: spec.Plan{Path: o.NemesisPlan}, isStream: isStream(o.NemesisPlan)}
 	if p := &o.plan; p.Path != "" {
 		if p.Text, p.err = faultplan.ReadFile(p.Path); p.err == nil {
 			p.Lines, p.err = faultplan.Parse(p.Text)
@@ -41,18 +42,21 @@ func (o Request) ReadPlan() Request {
 // hasUnreadStream reports whether the plan has yet to be read from a pipe or a terminal. A method
 // that does not return the request must not read it.
 func (o Request) hasUnreadStream() bool {
-	if o.NemesisPlan == o.plan.Path {
-		return false
-	}
-	info, err := os.Stat(o.NemesisPlan)
+	return o.NemesisPlan != o.plan.Path && isStream(o.NemesisPlan)
+}
+
+// isStream reports whether a path names a pipe or a terminal, which can be read only once.
+func isStream(path string) bool {
+	info, err := os.Stat(path)
 	return err == nil && !info.Mode().IsRegular() && !info.IsDir()
 }
 
 // ReadPlanOfProgram is ReadPlan for a Go program, which may reuse its options. A pipe that an
 // earlier test has emptied must not give a test without faults.
 func (o Request) ReadPlanOfProgram() Request {
-	isStream := o.hasUnreadStream() && o.NemesisPlan != os.DevNull
-	if o = o.ReadPlan(); isStream && o.plan.Text == "" && o.plan.err == nil {
+	readsPipe := o.hasUnreadStream() && o.NemesisPlan != os.DevNull
+	o = o.ReadPlan()
+	if readsPipe && o.plan.Text == "" && o.plan.err == nil {
 		o.plan.err = errors.New("the pipe is empty; use a regular file for several tests")
 	}
 	return o

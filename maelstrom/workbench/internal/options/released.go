@@ -18,13 +18,19 @@ func NewRequest(f Flags) Request {
 	return Request{Flags: f, plan: plan}
 }
 
-// KeepPlan makes the flags carry the plan that a request has read.
-func (f *Flags) KeepPlan(from Request) { f.carried.plan = from.plan }
+// KeepPipedPlan makes the flags carry the plan that a request has read, if it cannot be read again.
+// A file is read when its test starts, because a program may rewrite it until then.
+func (f *Flags) KeepPipedPlan(from Request) {
+	f.carried.plan = planFile{}
+	if from.plan.isStream {
+		f.carried.plan = from.plan
+	}
+}
 
 // returned returns the flags for the result of a test.
 func (o Request) returned(electionTimeout time.Duration) any {
 	o.ElectionTimeout = int(electionTimeout.Milliseconds())
-	o.KeepPlan(o)
+	o.carried.plan = o.plan
 	return o.Flags
 }
 
