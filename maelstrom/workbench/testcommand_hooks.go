@@ -19,7 +19,7 @@ import (
 // parserHooks is embedded in TestCommand, and used nowhere else.
 type parserHooks struct {
 	// HookFlag is exported for kong. No argument can select it, because "=" ends a flag's name.
-	HookFlag hookFlag `name:"=hooks" hidden:"" default:"" env:"-" json:"-"`
+	HookFlag hookFlag `name:"==parser-hooks" hidden:"" default:"" env:"-" json:"-"`
 	releasedHooks
 }
 
