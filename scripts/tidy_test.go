@@ -5,6 +5,7 @@ import (
 	"go/parser"
 	"go/token"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -121,4 +122,17 @@ func complexity(d *ast.FuncDecl) int {
 		return true
 	})
 	return n
+}
+
+// Git for Windows converts line ends by default, and a starter with CRLF cannot run.
+func TestCheckoutKeepsTheLineEnds(t *testing.T) {
+	const starter = "../maelstrom/workbench/internal/starter/sources/python/node.py"
+	git := exec.Command("git", "-c", "core.autocrlf=true", "cat-file", "--filters", "HEAD:"+starter)
+	text, err := git.Output()
+	if err != nil {
+		t.Skip("this test needs a clone:", err)
+	}
+	if strings.Contains(string(text), "\r") {
+		t.Error("a checkout with core.autocrlf=true has CRLF; see .gitattributes")
+	}
 }
