@@ -12,6 +12,7 @@ import (
 	"fmt"
 	"runtime"
 	"slices"
+	"sync"
 
 	"maelraft/maelstrom/workbench/internal/virtual"
 )
@@ -131,10 +132,13 @@ func newSearch(ctx context.Context, config Config) (*search, error) {
 	return s, nil
 }
 
+// close closes the drivers together, for the same reason that each stops its nodes together.
 func (s *search) close() {
+	var drivers sync.WaitGroup
 	for _, d := range s.drivers {
-		d.Close()
+		drivers.Go(d.Close)
 	}
+	drivers.Wait()
 }
 
 // played is a cluster that has been played and checked, unless err is set.

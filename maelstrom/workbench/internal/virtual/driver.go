@@ -14,6 +14,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"sync"
 	"time"
 
 	"maelraft/maelstrom/workbench/internal/raftmsg"
@@ -91,6 +92,9 @@ func (d *Driver) Start(seed uint64, size int) (*Cluster, error) {
 	if size < 1 || size > MaxNodes {
 		return nil, fmt.Errorf("a cluster must have 1 to %d nodes, got %d", MaxNodes, size)
 	}
+	if d.config.RealRestarts {
+		d.stopAll()
+	}
 	c := newCluster(d, seed, protocol.Names(size))
 	d.current = c
 	if err := d.start(c); err != nil {
@@ -102,9 +106,6 @@ func (d *Driver) Start(seed uint64, size int) (*Cluster, error) {
 
 func (d *Driver) start(c *Cluster) error {
 	for _, node := range c.nodes { // the processes start up in parallel
-		if d.config.RealRestarts {
-			d.stop(node)
-		}
 		if err := d.emptyDisk(node); err != nil {
 			return err
 		}
@@ -236,9 +237,14 @@ func (d *Driver) stop(node string) {
 	}
 }
 
+// stopAll stops the nodes together, so that they share their listings of the system's processes.
+// On macOS, each listing runs ps.
 func (d *Driver) stopAll() {
 	d.current = nil
-	for node := range d.processes {
-		d.stop(node)
+	var nodes sync.WaitGroup
+	for _, p := range d.processes {
+		nodes.Go(p.stop)
 	}
+	nodes.Wait()
+	clear(d.processes)
 }
