@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"maelraft/maelstrom/internal/base/proc"
 	"maelraft/maelstrom/workbench/clock"
 	"maelraft/maelstrom/workbench/network"
 	"maelraft/maelstrom/workbench/protocol"
@@ -69,9 +70,13 @@ func TestStartupErrors(t *testing.T) {
 	if bad := (*BufferError)(nil); !errors.As(err, &bad) {
 		t.Error(err)
 	}
-	// A slow program also replies late, but gets a timeout and not a BufferError.
+	// A slow program also replies late, but gets a timeout and not a BufferError. Only its unread
+	// input tells the two apart, so a system that does not show that names both causes.
 	err = startScripts(t, "sleep 0.5; read all; "+reply+" "+id+" "+client, 100*time.Millisecond)
-	if bad := (*BufferError)(nil); errors.As(err, &bad) || !errors.Is(err, context.DeadlineExceeded) {
+	var bad *BufferError
+	isTimeout := errors.Is(err, context.DeadlineExceeded) && !errors.As(err, &bad)
+	namesBoth := MayBeSlow(err) && strings.Contains(err.Error(), "may also have been slow")
+	if !isTimeout && (proc.KnowsUnread || !namesBoth) {
 		t.Error(err)
 	}
 	if err := startScripts(t, "sleep 60", 100*time.Millisecond); err == nil || !strings.Contains(err.Error(), "did not answer init within 100ms") {
@@ -109,8 +114,12 @@ func TestProcessorTimeSurvivesRestarts(t *testing.T) {
 	if !CanPause {
 		t.Skip("this system does not report CPU time")
 	}
-	c := startShell(t, `i=0; while [ $i -lt 60000 ]; do i=$((i+1)); done`) // far more than a tick
-	alive := c.Processor()["n0"]
+	// The node computes until its time shows, which takes a second where ps rounds it to that.
+	c := startShell(t, `{ while :; do :; done & }`)
+	var alive time.Duration
+	for end := time.Now().Add(time.Minute); alive == 0 && time.Now().Before(end); {
+		alive = c.Processor()["n0"]
+	}
 	c.Kill("n0")
 	dead := c.Processor()["n0"]
 	if err := c.Restart("n0"); err != nil {

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"maelraft/maelstrom/internal/base/proc"
 	"maelraft/maelstrom/workbench/clock"
 	"maelraft/maelstrom/workbench/network"
 	"maelraft/maelstrom/workbench/protocol"
@@ -190,9 +191,13 @@ func (e *BufferError) Error() string {
 		return "the node program printed its init_ok without a newline: it must end each message " +
 			"with \\n. The unterminated line was: " + e.Unterminated
 	}
-	return "the node program's init_ok arrived only after the bench had closed its stdin. " +
+	text := "the node program's init_ok arrived only after the bench had closed its stdin. " +
 		"A node must answer each line while stdin is still open, and flush stdout after each " +
 		"message (in Python: print(..., flush=True))"
+	if !proc.KnowsUnread {
+		text += ". The node may also have been slow to start, which this system does not show"
+	}
+	return text
 }
 
 // MayBeSlow reports whether a node that is merely slow can have caused err. A reply to init that

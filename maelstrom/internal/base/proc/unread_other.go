@@ -1,4 +1,4 @@
-//go:build !linux
+//go:build !linux && !darwin
 
 package proc
 
@@ -7,5 +7,5 @@ import "os"
 // KnowsUnread reports whether Unread works on this system.
 const KnowsUnread = false
 
-// Unread returns 0. Only Linux reports the bytes in a pipe at its writing end.
+// Unread returns 0. Only Linux and macOS report the bytes in a pipe at its writing end.
 func Unread(*os.File) int { return 0 }
