@@ -1,7 +1,10 @@
 // Package version reports the version of the running program, for --version and /status.
 package version
 
-import "runtime/debug"
+import (
+	"cmp"
+	"runtime/debug"
+)
 
 // stamp is the output of git describe. The Makefile and scripts/goreleaser.yaml set it with the
 // linker's flag -X, because the toolchain records no version under -buildvcs=false.
@@ -13,8 +16,14 @@ func String() string {
 	if stamp != "" {
 		return stamp
 	}
-	if info, ok := debug.ReadBuildInfo(); ok && info.Main.Version != "" {
-		return info.Main.Version
+	info, ok := debug.ReadBuildInfo()
+	if !ok {
+		return "(devel)"
 	}
-	return "(devel)"
+	module := &info.Main
+	// An installation without a clone replaces the module, whose own version is then a placeholder.
+	if module.Replace != nil {
+		module = module.Replace
+	}
+	return cmp.Or(module.Version, "(devel)")
 }
