@@ -1,4 +1,5 @@
 # Once the repository is on GitHub, the official Maelstrom judges each push; see docs/node.md.
+# The README's two commands also run on macOS.
 name: Maelstrom
 
 on: [push, workflow_dispatch]
@@ -31,3 +32,14 @@ jobs:
           name: maelstrom-store
           path: .tools/runs
           include-hidden-files: true # the path starts with a dot
+
+  macos:
+    runs-on: macos-latest
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v6
+      - uses: actions/setup-go@v6
+        with:
+          go-version-file: go.mod
+      - run: make demo
+      - run: make test
