@@ -79,6 +79,9 @@ func TestChildrenEndWithTheirNode(t *testing.T) {
 	if _, err := exec.LookPath("setsid"); err != nil || !CanPause {
 		t.Skip("needs setsid and process control")
 	}
+	if _, err := os.Stat("/proc/self"); err != nil {
+		t.Skip("finds the processes in /proc; package proc tests the same with ps")
+	}
 	mark := fmt.Sprintf("98%d", os.Getpid())
 	r := launch(t, fmt.Sprintf("setsid sleep %s & (setsid sleep %s &) ; sleep %s & sh -c 'echo ready; read x'; true", mark, mark, mark))
 	lone := launch(t, "echo ready; read x")
