@@ -215,13 +215,14 @@ func TestTransactionsWithoutInvocations(t *testing.T) {
 		{"info", "[[:append 1 7]]", "[8]", "serializable", invalid, "phantom-element"},
 		{"fail", "[[:w 1 7]]", "7", "read-uncommitted", valid, ""},
 		{"fail", "[[:append 1 7]]", "[7]", "read-committed", invalid, "G1a"},
-		{"info", ":timeout", "[7]", "serializable", unknown, "add that value"},
-		{"info", "nil", "7", "serializable", unknown, "add that value"},
-		{"info", "[[:append 1 nil]]", "[7]", "serializable", unknown, "add that value"},
-		{"fail", "nil", "[7]", "read-uncommitted", unknown, "add that value"},
+		{"info", ":timeout", "[7]", "serializable", unknown, "correct that value"},
+		{"info", "nil", "7", "serializable", unknown, "correct that value"},
+		{"info", "[[:append 1 nil]]", "[7]", "serializable", unknown, "correct that value"},
+		{"fail", "nil", "[7]", "read-uncommitted", unknown, "correct that value"},
 		{"fail", "nil", "[7]", "read-committed", invalid, "phantom-element"},
 		{"ok", "[]", "[7]", "serializable", invalid, "satisfies no consistency model"},
 		{"info", ":timeout", "nil", "serializable", valid, ""},
+		{"info", "[[:append 1 7] [:r 2 :unknown]]", "nil", "serializable", valid, ""},
 	} {
 		cases = append(cases, formCase{
 			name: fmt.Sprint(c.outcome, " ", c.value, " ", c.read, " ", c.model),
@@ -230,7 +231,13 @@ func TestTransactionsWithoutInvocations(t *testing.T) {
 			opts: CheckOptions{ConsistencyModels: c.model}, want: c.want, says: c.says,
 		})
 	}
-	checkForms(t, cases)
+	checkForms(t, append(cases, formCase{
+		name: "unknown writes hide no cycle", want: invalid, says: "G1c",
+		text: `{:process 0 :type :ok :value [[:append 1 1] [:r 2 [1]]]}
+			{:process 1 :type :ok :value [[:append 2 1] [:r 1 [1]]]}
+			{:process 2 :type :info}
+			{:process 3 :type :ok :value [[:r 3 [1]]]}`,
+	}))
 }
 
 // The drawn histories seldom or never have these forms.

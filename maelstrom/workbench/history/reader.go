@@ -276,7 +276,8 @@ func (r *Reader) add(e lineEvent, empty func(f string) Operation) error {
 	case !slices.Contains([]Outcome{OK, Fail, Info}, Outcome(e.Type)):
 		return fmt.Errorf("type must be invoke, ok, fail or info, got %q", e.Type)
 	case r.dialect.completionsOnly && r.Foreign:
-		if err := r.invoke(impliedInvocation(e), empty(e.F), Moment{Index: -1}); err != nil {
+		call := impliedInvocation(e, empty)
+		if err := r.invoke(call, empty(e.F), Moment{Index: -1}); err != nil {
 			return err
 		}
 	}

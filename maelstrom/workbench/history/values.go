@@ -38,9 +38,15 @@ func (r *Reader) setValue(o *Op, e lineEvent) error {
 // impliedInvocation returns the event that stands for the invocation of a transaction in a file
 // that has only completions. A completion that is not OK has no result, but its value is then the
 // only record of its writes, unless the test has put the error in its place.
-func impliedInvocation(completion lineEvent) lineEvent {
-	e := completion
-	if Outcome(e.Type) != OK && isTransaction(e.Value) && isProper(gjson.ParseBytes(e.Value)) {
+func impliedInvocation(e lineEvent, empty func(f string) Operation) lineEvent {
+	if Outcome(e.Type) == OK {
+		return e
+	}
+	trial := empty(e.F)
+	if trial == nil || !isProper(gjson.ParseBytes(e.Value)) {
+		return e
+	}
+	if unmarshalValid(e.Value, trial.Entry().Value) == nil {
 		e.Type = Invocation
 	}
 	return e

@@ -110,11 +110,6 @@ func (c Checker) analyze(transactions []Transaction) (a *analysis, ok bool) {
 	a.found.Verdict = checker.Valid
 	a.hasUnrecordedWriter = slices.ContainsFunc(transactions, a.mayHaveUnrecordedWrites)
 	a.collectReads()
-	if a.lacksWrites {
-		a.found.GiveUp("a read has a value that no recorded transaction wrote, and the history " +
-			"omits the value of a transaction that timed out or failed; add that value")
-		return a, false
-	}
 	if why := a.judgePhantomsLikeElle(); why != "" {
 		a.found = checker.Reading{Verdict: checker.Unknown, Doubts: []string{why}}
 		return a, false
@@ -142,6 +137,10 @@ func (a *analysis) judge() {
 	}
 	if !a.LikeElle && a.found.Verdict != checker.Invalid {
 		a.findLongForks()
+	}
+	if a.lacksWrites {
+		a.found.GiveUp("a read has a value that no known write explains, and a transaction that " +
+			"timed out or failed has no value, or one that cannot be read; correct that value")
 	}
 }
 
