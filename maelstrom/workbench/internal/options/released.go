@@ -1,11 +1,16 @@
 package options
 
-import "time"
+import (
+	"os"
+	"time"
+)
 
 // carried is what the released type workbench.Options must carry from one call to the next. Only
 // the functions of this file use it.
 type carried struct {
 	plan planFile // so that a program can repeat a test whose plan was in a pipe
+	// prefersFile means that plan only stands in for a file that no longer exists.
+	prefersFile bool
 	// validate is set while kong parses. The copies of the flags share it, so that the end of
 	// parsing reaches them all.
 	validate *func(Flags) error
@@ -14,17 +19,24 @@ type carried struct {
 // NewRequest returns the request that a value of workbench.Options stands for.
 func NewRequest(f Flags) Request {
 	plan := f.carried.plan
+	if f.carried.prefersFile && exists(plan.Path) {
+		plan = planFile{}
+	}
 	f.carried = carried{}
 	return Request{Flags: f, plan: plan}
 }
 
-// KeepPipedPlan makes the flags carry the plan that a request has read, if it cannot be read again.
-// A file is read when its test starts, because a program may rewrite it until then.
-func (f *Flags) KeepPipedPlan(from Request) {
-	f.carried.plan = planFile{}
-	if from.plan.isStream {
-		f.carried.plan = from.plan
-	}
+func exists(path string) bool {
+	_, err := os.Stat(path)
+	return err == nil
+}
+
+// KeepParsedPlan makes the flags carry the plan that a request has read while kong was parsing. A
+// program may rewrite a file until its test starts, so that plan counts only if it came from a pipe,
+// or if the file is gone.
+func (f *Flags) KeepParsedPlan(from Request) {
+	f.carried.plan = from.plan
+	f.carried.prefersFile = from.plan.Path != "" && !from.plan.isStream
 }
 
 // returned returns the flags for the result of a test.

@@ -203,10 +203,41 @@ func TestRelease10ValidatesFlagsWithTheirDefaults(t *testing.T) {
 	}
 }
 
-func TestRelease10HasTheNamesOfTwoHooks(t *testing.T) {
+func TestRelease10KeepsAPlanWhoseFileIsGone(t *testing.T) {
+	const plan = "0s end partition n0\n"
+	path := writePlan(t, filepath.Join(t.TempDir(), "plan.txt"), plan)
+	o := parseEchoTest(t, path)
+	if err := os.Remove(path); err != nil {
+		t.Fatal(err)
+	}
+	wantPlayed(t, o, plan)
+}
+
+func TestRelease10LetsAProgramRunTheStepsOfTheParser(t *testing.T) {
 	var command workbench.TestCommand
-	parsed, err := kong.Must(&command).Parse(nil)
-	if err = errors.Join(err, command.BeforeApply(parsed), command.AfterApply()); err != nil {
+	args := []string{"--challenge", "3b", "--concurrency", "1n"}
+	parsed, err := kong.Trace(kong.Must(&command), args)
+	if err != nil {
+		t.Fatal(err)
+	}
+	prepared := errors.Join(parsed.Reset(), command.BeforeApply(parsed))
+	_, applied := parsed.Apply()
+	if err := errors.Join(prepared, applied, parsed.Validate(), command.AfterApply()); err != nil {
 		t.Error(err)
+	}
+	if command.Validate() == nil {
+		t.Error("Validate still uses the defaults of the challenge")
+	}
+}
+
+func TestRelease9AcceptsEachDefaultAsAnArgument(t *testing.T) {
+	parser := kong.Must(&workbench.TestCommand{})
+	for _, f := range parser.Model.Flags {
+		if !f.HasDefault {
+			continue
+		}
+		if _, err := parser.Parse([]string{"--" + f.Name + "=" + f.Default}); err != nil {
+			t.Error(err)
+		}
 	}
 }
