@@ -103,7 +103,8 @@ func (a *analysis) forbiddenClasses() (forbidden []class, all class) {
 				continue
 			}
 			c.order, c.along = order.name, c.along|order.along
-			if a.forbids(c.name+c.order) || c.rw == apart && a.forbids(ReadSkew+c.order) {
+			hasForbiddenReadSkew := c.rw == apart && a.forbids(ReadSkew+c.order)
+			if a.forbids(c.name+c.order) || hasForbiddenReadSkew {
 				forbidden = append(forbidden, c)
 				all.along |= c.along
 			}

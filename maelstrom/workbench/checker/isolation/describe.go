@@ -10,7 +10,8 @@ import (
 
 // report adds an anomaly if a model forbids it.
 func (a *analysis) report(name string, by []int32, format string, args ...any) {
-	if a.noticed[name] = true; a.forbids(name) {
+	a.noticed[name] = true
+	if a.forbids(name) {
 		a.add(name, by, format, args...)
 	}
 }
@@ -64,7 +65,8 @@ func (a *analysis) introduce(found *checker.Anomaly, by []int32, keys map[int]bo
 // reportCycle adds a cycle, and explains why each of its transactions must precede the next.
 func (a *analysis) reportCycle(name string, cycle []edge) {
 	found := checker.Anomaly{Name: name, Meaning: meanings[name]}
-	if a.noticed[name] = true; a.found.Counts[name] < checker.MaxExamples {
+	a.noticed[name] = true
+	if a.found.Counts[name] < checker.MaxExamples {
 		a.explain(&found, cycle)
 	}
 	a.found.Add(found)

@@ -139,7 +139,8 @@ func (a *analysis) addRealtime() {
 		extended := false
 		for ; len(ends) > 0 && a.transactions[ends[0]].Before(a.transactions[n].Op); ends = ends[1:] {
 			if !extended {
-				if a.graph.vertices++; chain != none {
+				a.graph.vertices++
+				if chain != none {
 					a.graph.add(chain, a.graph.vertices-1, 0, none)
 				}
 				chain, extended = a.graph.vertices-1, true

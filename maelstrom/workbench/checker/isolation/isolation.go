@@ -66,7 +66,8 @@ func (c Checker) Classify(transactions []Transaction) (strongest []Model, isExac
 				continue
 			}
 			verdict := a.verdictUnder(model.name)
-			if isExact = isExact && verdict != checker.Unknown; verdict == checker.Valid {
+			isExact = isExact && verdict != checker.Unknown
+			if verdict == checker.Valid {
 				strongest = append(strongest, model.name)
 			}
 		}

@@ -59,7 +59,8 @@ func (a *analysis) orderAppends(order []int32) {
 func (a *analysis) findSplitAppends(k *key) {
 	for i := 1; i < len(k.writes); i++ {
 		first, second := a.writes[k.writes[i-1]], a.writes[k.writes[i]]
-		isInOrder := second.place == 0 || first.place > 0 && first.place < second.place
+		followsFirst := first.place > 0 && first.place < second.place
+		isInOrder := second.place == 0 || followsFirst
 		if first.by == second.by && !isInOrder {
 			a.report(SplitAppends, []int32{first.by},
 				"a read of key %d has T1's %d, but not the %d before it", k.name, second.value, first.value)

@@ -34,7 +34,8 @@ func (m *MicroOp) UnmarshalJSON(text []byte) error {
 	if err := json.Unmarshal(text, &parts); err != nil || len(parts) != 3 {
 		return fmt.Errorf("a micro-operation must be [f, key, value], got %.100s", text)
 	}
-	if bytes.Contains(parts[1], null) || parts[2][0] == '[' && bytes.Contains(parts[2], null) {
+	hasNullElement := parts[2][0] == '[' && bytes.Contains(parts[2], null)
+	if bytes.Contains(parts[1], null) || hasNullElement {
 		return fmt.Errorf("a key or an element of a list must be an integer, got %.100s", text)
 	}
 	if err := json.Unmarshal(parts[0], &m.F); err != nil {

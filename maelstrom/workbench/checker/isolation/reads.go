@@ -21,7 +21,13 @@ type expectation struct {
 // allows reports whether a read may return the values.
 func (e expectation) allows(values []int) bool {
 	before := len(values) - len(e.values)
-	return (before == 0 || before > 0 && !e.whole) && slices.Equal(values[before:], e.values)
+	if before < 0 {
+		return false // too short
+	}
+	if before > 0 && e.whole {
+		return false // too long
+	}
+	return slices.Equal(values[before:], e.values)
 }
 
 // contradicts reports whether a read conflicts with earlier reads or writes of its own transaction.
@@ -65,7 +71,8 @@ func (a *analysis) followWrite(m MicroOp, e expectation) expectation {
 			sawEmpty: a.LikeElle && e.values != nil && len(e.values) == 0,
 		})
 	}
-	if e.wrote = true; a.registers {
+	e.wrote = true
+	if a.registers {
 		e.values, e.whole = []int{value}, true
 		e.own = e.values
 	} else {
@@ -92,10 +99,12 @@ func (a *analysis) collectRead(by, at int32, e expectation) expectation {
 			formatValues(values), m.Key, formatValues(e.values))
 	}
 	r := read{by, at, a.resolveWrites(by, at, m.Key, values)}
+	isRereadForElle := a.LikeElle && e.read // Elle uses only the first read of a register
 	// A register read reveals nothing about other transactions if it follows the transaction's own
 	// write, or returns a value that was never written.
-	uninformative := a.registers && (e.wrote || a.LikeElle && e.read || len(r.seen) < len(values))
-	if k := a.key(m.Key); !uninformative {
+	uninformative := a.registers && (e.wrote || isRereadForElle || len(r.seen) < len(values))
+	k := a.key(m.Key)
+	if !uninformative {
 		k.reads = append(k.reads, r)
 	}
 	if !uninformative && !e.wrote && !e.read {
@@ -138,7 +147,8 @@ func (a *analysis) resolveWrites(by, at int32, key int, values []int) (seen []in
 		case writer.Outcome == history.Fail:
 			a.report(AbortedRead, []int32{by, w.by},
 				"T1 read %d in key %d, which T2 wrote, but T2 aborted", value, key)
-			if aborted = id; !a.LikeElle {
+			aborted = id
+			if !a.LikeElle {
 				continue
 			}
 		case aborted != none && writer.Outcome == history.OK:

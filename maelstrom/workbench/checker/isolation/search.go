@@ -110,7 +110,11 @@ func (s *search) shortestCycle(c class, part []state) (shortest []edge) {
 		if path := s.path(c, start, end, len(shortest)); path != nil {
 			shortest = path
 		}
-		if len(shortest) == 2 || s.steps <= 0 && (shortest != nil || c.rw == once) {
+		if len(shortest) == 2 {
+			break // no cycle is shorter
+		}
+		mayGiveUp := shortest != nil || c.rw == once
+		if s.steps <= 0 && mayGiveUp {
 			break
 		}
 	}

@@ -123,7 +123,8 @@ func (v *visibility) precedingFinal(w int32) []int32 {
 // add records a sighting, and reports whether it is at or above the floor. If the view shows a
 // transaction to all reads alike, one sighting of it is enough.
 func (v *visibility) add(s sighting, floor int32) bool {
-	if v.steps--; v.position[s.from] < floor {
+	v.steps--
+	if v.position[s.from] < floor {
 		return false
 	}
 	isKnown := v.sighted[s.from] == v.searches && v.sight&laterReads != 0

@@ -19,13 +19,17 @@ type ending struct {
 func (all logs) findEnding(steps []Step) (e ending) {
 	lastSend, hasPhases, hasFinalAssign := -1, false, false
 	for i, s := range steps {
-		e.isCut = e.isCut || s.Phase == history.Final && s.Code == history.Stopped
+		if s.Phase == history.Final && s.Code == history.Stopped {
+			e.isCut = true
+		}
 		hasPhases = hasPhases || s.Phase == history.Load
 		switch did := s.Did.(type) {
 		case Send:
 			lastSend = i
 		case Assign:
-			hasFinalAssign = hasFinalAssign || s.Phase == history.Final && !did.Rewind
+			if s.Phase == history.Final && !did.Rewind {
+				hasFinalAssign = true
+			}
 		case Poll:
 			e.hasHiddenPolls = e.hasHiddenPolls || did.mayHideMessages(s.Op)
 		}

@@ -206,7 +206,8 @@ func (g *register) frontier(s state) (due, free int) {
 
 // agrees reports whether in is consistent with every candidate and changes none.
 func (g *register) agrees(s state, in step) bool {
-	if in.act == actWrite || in.act == actCAS && in.from != in.to {
+	isChangingCAS := in.act == actCAS && in.from != in.to
+	if in.act == actWrite || isChangingCAS {
 		return false
 	}
 	for _, w := range s.candidates {
@@ -275,7 +276,8 @@ func (g *register) chains(w candidate, wanted func(string) bool, pick string) []
 		g.budget.work(len(g.kinds))
 		for k, m := range g.kinds {
 			// A write can only start a chain, because it makes the links before it needless.
-			applies := m.from == w.value || m.from == anyValue && len(visited) == 1
+			isStartingWrite := m.from == anyValue && len(visited) == 1
+			applies := m.from == w.value || isStartingWrite
 			if !applies || slices.Contains(visited, m.to) {
 				continue
 			}
@@ -355,7 +357,10 @@ func (g *register) comparing(n int) int { return n * (2 + len(g.kinds)/8) }
 // cheaper reports whether a spends no more of any kind than b.
 func cheaper(a, b string) bool {
 	for k := range len(a) {
-		if b == "" && a[k] > 0 || b != "" && a[k] > b[k] {
+		if b == "" && a[k] > 0 {
+			return false // b has spent nothing
+		}
+		if b != "" && a[k] > b[k] {
 			return false
 		}
 	}

@@ -136,7 +136,11 @@ func (p *problem) addUnknown(o *Access) {
 
 // mayChange reports whether the operation may have changed the value.
 func (a *Access) mayChange() bool {
-	return a.Op.Outcome != history.Fail && (a.F == Write || a.F == CAS && a.From != a.To)
+	if a.Op.Outcome == history.Fail {
+		return false
+	}
+	isChangingCAS := a.F == CAS && a.From != a.To
+	return a.F == Write || isChangingCAS
 }
 
 // effect returns what a write or cas does if it takes effect.
@@ -175,8 +179,9 @@ func observe(o *Access, rd reading) step {
 func failureAction(o *Access, rd reading) action {
 	missing := o.Op.Code == history.NotFound
 	differs := o.Op.Code == history.Precondition && o.F == CAS
+	isOtherError := !missing && !differs
 	switch {
-	case rd == official || o.F == Write || !missing && !differs:
+	case rd == official || o.F == Write || isOtherError:
 		return actNothing
 	case rd == lenient && o.F == CAS && o.From != absent:
 		return actMismatch

@@ -136,7 +136,8 @@ type budget struct {
 
 // work takes steps from the budget, and reports whether the search may continue.
 func (b *budget) work(steps int) bool {
-	if b.steps.use(int64(steps)); b.steps.isUsedUp() && b.exhausted == nil {
+	b.steps.use(int64(steps))
+	if b.steps.isUsedUp() && b.exhausted == nil {
 		b.exhausted = errSteps
 	}
 	return b.exhausted == nil

@@ -319,8 +319,8 @@ type origin struct {
 func (s *strict) originOf(element int) origin {
 	onlyRead := s.onlyRead.Has(element)
 	add := s.adds[slices.IndexFunc(s.adds, func(a Add) bool {
-		return a.Element == element &&
-			(a.Outcome == history.OK || onlyRead && a.Outcome != history.Fail)
+		mayExplainRead := onlyRead && a.Outcome != history.Fail
+		return a.Element == element && (a.Outcome == history.OK || mayExplainRead)
 	})]
 	if onlyRead {
 		return origin{add, add.Invoked, s.firstRead[element].Returned}

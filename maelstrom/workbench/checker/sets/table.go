@@ -37,7 +37,8 @@ func (s *strict) whoLacks(lost history.Ranges, last []Read) *checker.Table {
 		row := checker.Row{Name: end.Node}
 		for _, a := range adds {
 			cell := s.since(a, end)
-			if row.Cells = append(row.Cells, cell); cell.Wrong {
+			row.Cells = append(row.Cells, cell)
+			if cell.Wrong {
 				lacks[row.Name]++
 			}
 		}
