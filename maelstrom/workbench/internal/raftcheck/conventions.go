@@ -72,7 +72,9 @@ func restoreZeros(messages []*message) (omitsZeros bool) {
 		u := usages[m.Type]
 		for i, n := range numbers(m) {
 			u.isPresent[i] = u.isPresent[i] || n.Known
-			u.isZero[i] = u.isZero[i] || n.Known && n.N == 0
+			if n.Known && n.N == 0 {
+				u.isZero[i] = true
+			}
 		}
 		usages[m.Type] = u
 	}
@@ -102,7 +104,9 @@ func restoreRefusals(messages []*message) {
 		hasResult[m.Type] = hasResult[m.Type] || m.HasResult
 	}
 	for _, m := range messages {
-		m.HasResult = hasResult[m.Type] && m.Kind == raftmsg.AppendReply || m.HasResult
+		if hasResult[m.Type] && m.Kind == raftmsg.AppendReply {
+			m.HasResult = true
+		}
 	}
 }
 
@@ -174,7 +178,9 @@ func inferCommit(messages []*message) convention {
 		}
 		start, end = min(start, m.PrevLogIndex.N), max(end, m.end().index)
 		lowest = min(lowest, m.LeaderCommit.N)
-		passesEnd = passesEnd || end > start && m.LeaderCommit.N == end+1
+		if end > start && m.LeaderCommit.N == end+1 {
+			passesEnd = true
+		}
 	}
 	switch {
 	case lowest <= start:

@@ -54,7 +54,10 @@ func (c *checker) campaigned(n *node, m *message) {
 
 func (c *checker) voted(n *node, m *message) {
 	c.noteRefusal(n, m)
-	if !m.Granted || m.InReplyTo.Known && m.request == nil && c.met&needWholeJournal != 0 {
+	if !m.Granted {
+		return
+	}
+	if m.InReplyTo.Known && m.request == nil && c.met&needWholeJournal != 0 {
 		return // a reply to an unknown request may belong to a pre-vote
 	}
 	c.recordVote(n, m.agreedTerm(), vote{m.To, m})

@@ -133,7 +133,10 @@ func (n *node) shortened(held claim) *message {
 // rejected checks a reply which says that n lacks prev.
 func (c *checker) rejected(n *node, prev position, reply *message) {
 	held, ok := n.lastHeld(func(h claim) bool {
-		return h.inTerm < reply.Term || h.inTerm == reply.Term && h.by.sentAt < reply.since
+		if h.inTerm != reply.Term {
+			return h.inTerm < reply.Term
+		}
+		return h.by.sentAt < reply.since
 	})
 	if !ok || prev.term <= 0 || !c.tree.has(held.position, prev) {
 		return

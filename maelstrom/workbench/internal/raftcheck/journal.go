@@ -186,7 +186,8 @@ func (j *journal) decode(l network.JournalRecord) *message {
 // isComplete reports whether m is a Raft message with all the fields of its kind.
 func (m *message) isComplete() bool {
 	hasEntries := m.EntriesJSON != "" && !m.LacksEntryTerms()
-	return m.HasResult || m.hasLast() || m.hasPrev() && m.LeaderCommit.Known && hasEntries
+	isCompleteAppend := m.hasPrev() && m.LeaderCommit.Known && hasEntries
+	return m.HasResult || m.hasLast() || isCompleteAppend
 }
 
 // explain records what a message lacks, unless an earlier message lacked the same.

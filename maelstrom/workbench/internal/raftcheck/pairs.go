@@ -62,7 +62,8 @@ func (in *inbox) answer(reply *message) bool {
 		return false
 	}
 	in.open--
-	if reply.answers = in.only; reply.InReplyTo.Known {
+	reply.answers = in.only
+	if reply.InReplyTo.Known {
 		reply.answers = in.byID[reply.InReplyTo.N]
 	}
 	return true

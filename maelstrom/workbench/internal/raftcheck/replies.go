@@ -52,8 +52,9 @@ func (rs requests) add(m *message, now int) {
 func (rs requests) addByID(m *message, now int) {
 	key := rpc{m.From, m.Kind, m.MsgID.N}
 	r := rs.byID[key]
+	isIDReused := r != nil && r.open == 0 && r.message != m
 	switch {
-	case r == nil || r.open == 0 && r.message != m:
+	case r == nil || isIDReused:
 		r = &request{message: m, deliveredAt: now, againAt: now}
 		rs.byID[key] = r
 	case r.open == 0:
@@ -67,7 +68,8 @@ func (rs requests) addByID(m *message, now int) {
 // findRequest sets the request and the since of a message that n sends.
 func (c *checker) findRequest(n *node, m *message) {
 	m.since = n.startedAt
-	if m.Kind != raftmsg.VoteReply && m.Kind != raftmsg.AppendReply || c.met&needWholeJournal == 0 {
+	isVoteOrAppendReply := m.Kind == raftmsg.VoteReply || m.Kind == raftmsg.AppendReply
+	if !isVoteOrAppendReply || c.met&needWholeJournal == 0 {
 		return
 	}
 	if m.InReplyTo.Known {
@@ -98,7 +100,8 @@ func (rs requests) answer(reply *message) *request {
 	if r == nil {
 		return nil
 	}
-	if r.open = max(r.open-1, 0); r.isAmbiguous {
+	r.open = max(r.open-1, 0)
+	if r.isAmbiguous {
 		return nil
 	}
 	return r

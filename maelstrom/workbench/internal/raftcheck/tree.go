@@ -10,7 +10,13 @@ func (p position) String() string { return fmt.Sprintf("entry %d (term %d)", p.i
 
 // isBehind reports whether a log that ends with p is less up to date than one that has q (§5.4.1).
 func (p position) isBehind(q position) bool {
-	return q.term > 0 && (p.term < q.term || p.term == q.term && p.index < q.index)
+	if q.term <= 0 {
+		return false
+	}
+	if p.term != q.term {
+		return p.term < q.term
+	}
+	return p.index < q.index
 }
 
 // claim is a message's statement about an entry: that its sender has it, or that it is committed.
@@ -72,8 +78,11 @@ func (t tree) conflict(p, q position) bool {
 	if p.term <= 0 || q.term <= 0 {
 		return false
 	}
+	if q.term > p.term {
+		return true // the terms in a log never decrease
+	}
 	term, ok := t.termAt(p, q.index)
-	return q.term > p.term || ok && term != q.term
+	return ok && term != q.term
 }
 
 // addEntries adds the entries of an AppendEntries, and checks them against earlier copies.

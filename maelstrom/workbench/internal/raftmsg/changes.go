@@ -55,8 +55,10 @@ func (n *Names) isChange(name string, f field, value gjson.Result) bool {
 	case value.Type == gjson.Number:
 		return f == fieldKind && n.configs[value.Raw]
 	}
-	isUnrelated := n.types[value.Str].isUnrelated
-	return n.configs[value.Str] || lookUp(changeNames, value.Str) && !isUnrelated
+	if n.configs[value.Str] {
+		return true
+	}
+	return lookUp(changeNames, value.Str) && !n.types[value.Str].isUnrelated
 }
 
 // hasChange reports whether a command is an object that changes the members.

@@ -45,7 +45,9 @@ func (s *scan) value(v gjson.Result, depth int) {
 			s.text(string(data))
 		}
 		v.ForEach(func(name, member gjson.Result) bool {
-			if f := lookUp(fields, name.Str); depth != 1 || f != fieldTerm && f != fieldIndex {
+			f := lookUp(fields, name.Str)
+			isEntryPosition := depth == 1 && (f == fieldTerm || f == fieldIndex)
+			if !isEntryPosition {
 				s.value(member, depth+1)
 			}
 			return true
@@ -55,7 +57,8 @@ func (s *scan) value(v gjson.Result, depth int) {
 
 func (s *scan) text(text string) {
 	s.sawBinary = s.sawBinary || strings.ContainsFunc(text, func(r rune) bool {
-		return r == unicode.ReplacementChar || unicode.IsControl(r) && !unicode.IsSpace(r)
+		isControlCode := unicode.IsControl(r) && !unicode.IsSpace(r)
+		return r == unicode.ReplacementChar || isControlCode
 	})
 	isSeparator := func(r rune) bool { return r < '0' || r > '9' }
 	for digits := range strings.FieldsFuncSeq(text, isSeparator) {

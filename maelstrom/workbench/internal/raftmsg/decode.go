@@ -150,8 +150,8 @@ func (p *parsed) kindByItself() Kind {
 	case k == 0 && !hasResult && !p.isFlat():
 		k = p.requestByFields()
 	}
-	isPreVote := p.values[fieldPreVote].Type == gjson.True || !p.head.Native &&
-		hintOf(p.names).request == PreVote
+	isNamedPreVote := !p.head.Native && hintOf(p.names).request == PreVote
+	isPreVote := p.values[fieldPreVote].Type == gjson.True || isNamedPreVote
 	if isPreVote && (k == RequestVote || k == VoteReply) {
 		k += PreVote - RequestVote
 	}
@@ -170,8 +170,9 @@ func (p *parsed) requestByFields() Kind {
 	h := hintOf(p.names)
 	// A leader may send its next attempt as the reply to a refusal.
 	isRetry := p.has(fieldPrevIndex) && p.values[fieldEntries].IsArray() && p.has(fieldCommit)
+	isPlainReply := p.head.InReplyTo.N != 0 && !isRetry
 	switch {
-	case h.isReply || p.head.InReplyTo.N != 0 && !isRetry:
+	case h.isReply || isPlainReply:
 		return 0
 	case p.looksLikeSnapshot(h):
 		return InstallSnapshot
@@ -207,9 +208,12 @@ func (p *parsed) looksLikeAppend(h hint) bool {
 			count++
 		}
 	}
+	if count >= 3 {
+		return true
+	}
 	// Other protocols have leaders, logs and commits too, but do not name the previous entry.
 	namesPrev := p.has(fieldPrevIndex) || p.has(fieldPrevTerm) || p.has(fieldLogTerm)
-	return count >= 3 || count == 2 && (namesPrev || h.request == AppendEntries)
+	return count == 2 && (namesPrev || h.request == AppendEntries)
 }
 
 // as returns the message with the fields of a kind, and reports whether it can be of that kind.

@@ -18,7 +18,8 @@ type Draft struct {
 
 // Add adds the names of a message that a Reader with the given names could not read.
 func (d *Draft) Add(u *Unreadable, given Names) {
-	if u.Purpose == ForClient && !u.IsFlat || u.IsEncoded {
+	isOnlyForClient := u.Purpose == ForClient && !u.IsFlat
+	if isOnlyForClient || u.IsEncoded {
 		return
 	}
 	if !u.Partial {
@@ -32,7 +33,8 @@ func (d *Draft) addFields(object gjson.Result, given *Names, depth int) {
 	for name, value := range object.ForEach {
 		_, isGiven := given.fields[name.Str]
 		f := fieldOf(name.Str)
-		isKnown := isGiven || f != fieldUnknown && (f != fieldTag || value.Type == gjson.String)
+		isBuiltIn := f != fieldUnknown && (f != fieldTag || value.Type == gjson.String)
+		isKnown := isGiven || isBuiltIn
 		if inner, ok := embedded(value); ok {
 			value = inner
 		}

@@ -61,7 +61,8 @@ func (known numbering) after(p *parsed) numbering {
 	}
 	hasEnds := p.record.Get("to").Exists() && p.record.Get("from").Exists()
 	hasPosition := p.has(fieldLogTerm) && p.has(fieldIndex)
-	if !hasEnds && !hasPosition || !p.has(fieldTerm) {
+	looksLikeEtcd := p.has(fieldTerm) && (hasEnds || hasPosition)
+	if !looksLikeEtcd {
 		return numberingOwn
 	}
 	switch etcdRoles[p.innermostName()].kind {

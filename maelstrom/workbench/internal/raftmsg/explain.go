@@ -71,7 +71,8 @@ func (r *Reader) Explain(src, dest string, body []byte) *Unreadable {
 	if u.Closest == 0 && p.named() == 0 && (p.has(fieldTerm) || !p.hasObjects) {
 		u.unknownType = p.innermostName()
 	}
-	if _, u.Partial = p.as(u.Closest); u.Closest == 0 {
+	_, u.Partial = p.as(u.Closest)
+	if u.Closest == 0 {
 		u.Closest = p.closest(r.links[[2]string{dest, src}] != nil)
 	}
 	if u.Missing = p.missing(u.Closest, u.Partial); u.Missing == nil {
@@ -118,7 +119,7 @@ func (r *Reader) describeForeign(u *Unreadable, p *parsed) {
 		return
 	}
 	for _, value := range body.ForEach {
-		u.IsEncoded = u.IsEncoded || isEncoded(value) || value.IsArray() && isBatched(value.Get("0"))
+		u.IsEncoded = u.IsEncoded || isEncoded(value) || isBatch(value)
 	}
 }
 
@@ -133,12 +134,19 @@ func isEncoded(value gjson.Result) bool {
 	return ok && len(value.Str) >= minBinary && !isName && slices.ContainsFunc(data, isControl)
 }
 
-// isBatched reports whether an element of a list may be a whole message.
-func isBatched(element gjson.Result) bool {
+// isBatch reports whether a value is a list whose first element may be a whole message.
+func isBatch(value gjson.Result) bool {
+	if !value.IsArray() {
+		return false
+	}
+	element := value.Get("0")
 	if inner, ok := embedded(element); ok {
 		element = inner
 	}
-	return isEncoded(element) || element.Get("term").Exists() && element.Get("to").Exists()
+	if isEncoded(element) {
+		return true
+	}
+	return element.Get("term").Exists() && element.Get("to").Exists()
 }
 
 // closest returns the kind that an unrecognized message resembles, or 0. wasAsked reports that its

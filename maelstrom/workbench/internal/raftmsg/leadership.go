@@ -68,7 +68,8 @@ func (l *Leadership) Observe(at time.Duration, src, dest string, body []byte) {
 // only after a new election, which nodes hold after they have lost their terms in a restart.
 func (l *Leadership) isCurrent(m Message) bool {
 	term, hasCampaigned := l.campaigns[m.From]
-	return m.Term >= l.term || hasCampaigned && term == m.Term
+	hasCampaignedInTerm := hasCampaigned && term == m.Term
+	return m.Term >= l.term || hasCampaignedInTerm
 }
 
 // deposes reports whether a message shows that the leader steps down. The higher term of another

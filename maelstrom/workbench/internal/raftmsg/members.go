@@ -64,7 +64,8 @@ func (ms *members) collect(object gjson.Result, depth int) {
 		ms.names, ms.hasObjects = append(ms.names, w.name), true
 		ms.collect(w.object, depth+1)
 		isType := lookUp(kinds, w.name) != 0 || ms.given.types[w.name].kind != 0
-		if hadTerm && !isType || !ms.has(fieldTerm) {
+		mayNameMessage := ms.has(fieldTerm) && (!hadTerm || isType)
+		if !mayNameMessage {
 			ms.names = ms.names[:before]
 		}
 	}
@@ -142,8 +143,11 @@ func (ms *members) add(f field, value gjson.Result) {
 // isVacant reports whether a value takes the place of a meaning. A flat record has lastLogIndex and
 // lastIncludedIndex, of which the one that it does not use is zero.
 func (ms *members) isVacant(f field, value gjson.Result) bool {
+	if !ms.has(f) {
+		return true
+	}
 	isLast := f == fieldLastIndex || f == fieldLastTerm
-	return !ms.has(f) || isLast && ms.values[f].Raw == "0" && value.Type == gjson.Number
+	return isLast && ms.values[f].Raw == "0" && value.Type == gjson.Number
 }
 
 // withValue returns the meaning of a member whose name allows for several.

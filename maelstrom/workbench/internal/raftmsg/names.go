@@ -141,8 +141,12 @@ const (
 // cTerm does for a candidate's term.
 func fieldOf(name string) field {
 	f := lookUp(fields, name)
-	if f != fieldUnknown || len(name) < 2 || !strings.Contains("clfv", name[:1]) ||
-		name[1] != '_' && !unicode.IsUpper(rune(name[1])) {
+	if f != fieldUnknown || len(name) < 2 {
+		return f
+	}
+	startsWithInitial := name[1] == '_' || unicode.IsUpper(rune(name[1]))
+	startsWithRole := startsWithInitial && strings.Contains("clfv", name[:1])
+	if !startsWithRole {
 		return f
 	}
 	if f = lookUp(fields, name[1:]); f == fieldTerm {

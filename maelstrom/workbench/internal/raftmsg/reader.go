@@ -182,7 +182,8 @@ func (r *Reader) replyToOnlyOpen(p *parsed, back *link) (only Kind) {
 		}
 	}
 	for k, requests := range open {
-		if requests.count == 0 || p.has(fieldTerm) && requests.term > p.head.Term {
+		isOfLaterTerm := p.has(fieldTerm) && requests.term > p.head.Term
+		if requests.count == 0 || isOfLaterTerm {
 			continue
 		}
 		if only != 0 {

@@ -83,8 +83,9 @@ func (n *Names) hasTermAndState(body gjson.Result) (hasState bool) {
 		}
 		f := fieldOf(name.Str)
 		hasTerm = hasTerm || f == fieldTerm
-		hasState = hasState || value.IsObject() || strings.EqualFold(name.Str, "data") ||
-			strings.EqualFold(name.Str, "state") && value.IsArray()
+		isData := strings.EqualFold(name.Str, "data")
+		isStateList := strings.EqualFold(name.Str, "state") && value.IsArray()
+		hasState = hasState || value.IsObject() || isData || isStateList
 		return true
 	})
 	return hasTerm && hasState
@@ -100,8 +101,10 @@ func (r *Reader) MayHideSnapshot(kind Kind, body string) (mayHide bool) {
 			return false
 		}
 		skip := func(object gjson.Result, _ string) bool { return r.Names.isForClient(object) }
-		return mentions(message, snapshotWords, skip, 0) ||
-			!hasWord(body, []string{`"key"`}) && r.Names.hasTermAndState(message)
+		if mentions(message, snapshotWords, skip, 0) {
+			return true
+		}
+		return !hasWord(body, []string{`"key"`}) && r.Names.hasTermAndState(message)
 	case AppendEntries:
 		if !strings.Contains(body, "napshot") { // most have none, and parsing them again is slow
 			return false
