@@ -326,7 +326,7 @@ func (d *ednReader) token(c byte) (string, error) {
 	return string(text), nil
 }
 
-func isEDNBlank(c byte) bool { return c == ' ' || c == ',' || '\t' <= c && c <= '\r' }
+func isEDNBlank(c byte) bool { return c == ' ' || c == ',' || ('\t' <= c && c <= '\r') }
 
 func isEDNDelimiter(c byte) bool {
 	return isEDNBlank(c) || strings.IndexByte("()[]{}\";\\", c) >= 0

@@ -40,8 +40,11 @@ func isDigit(c byte) bool { return '0' <= c && c <= '9' }
 // Clojure, a name may have a prime after its first character.
 func isEDNName(text string) bool {
 	start := strings.TrimLeft(text, "+-.")
-	if text == "" || start != "" && isDigit(start[0]) || text[0] == ':' || text[0] == '#' ||
-		text[0] == '\'' || isEDNDelimiter(text[0]) {
+	startsLikeNumber := start != "" && isDigit(start[0])
+	if text == "" || startsLikeNumber {
+		return false
+	}
+	if text[0] == ':' || text[0] == '#' || text[0] == '\'' || isEDNDelimiter(text[0]) {
 		return false
 	}
 	isIllegal := func(r rune) bool { return strings.ContainsRune("`~@^", r) || !unicode.IsPrint(r) }

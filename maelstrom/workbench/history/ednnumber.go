@@ -29,7 +29,8 @@ func ednNumber(text string) (string, bool) {
 	if unsigned == "" || !isDigit(unsigned[0]) {
 		return "", false
 	}
-	if text == "0" || text[0] != '0' && isPlainInteger([]byte(text)) {
+	hasLeadingZero := text[0] == '0' && text != "0"
+	if !hasLeadingZero && isPlainInteger([]byte(text)) {
 		return text, true
 	}
 	if m := ednDecimal.FindStringSubmatch(text); m != nil && m[3]+m[4]+m[5] != "" {

@@ -154,7 +154,8 @@ func (l *label) UnmarshalJSON(text []byte) error {
 }
 
 func (e *lineEvent) setDetails(d details) {
-	if e.details = noDetails; d != *noDetails {
+	e.details = noDetails
+	if d != *noDetails {
 		e.details = new(details)
 		*e.details = d
 	}

@@ -87,8 +87,11 @@ func (d dialect) inferWorkload(all []*lineEvent) guess {
 
 // inferMissing fills in the nodes and the final reads of a history that does not record them.
 func (h *History) inferMissing(test TestOptions, hasTimes bool) {
-	if len(h.Ops) == 0 || h.Ops[0].Node != "" && len(h.Nodes) > 0 {
+	if len(h.Ops) == 0 {
 		return
+	}
+	if h.Ops[0].Node != "" && len(h.Nodes) > 0 {
+		return // the history records its nodes
 	}
 	infersFinals := h.Workload == "g-set" && !h.hasFinal()
 	if infersFinals && hasTimes {

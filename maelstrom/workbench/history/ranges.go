@@ -86,7 +86,8 @@ func (r Ranges) Minus(other Ranges) Ranges {
 			if hole.From > part.From {
 				left = append(left, Range{part.From, hole.From - 1})
 			}
-			if part.From = hole.To + 1; hole.To >= part.To {
+			part.From = hole.To + 1
+			if hole.To >= part.To {
 				break
 			}
 		}

@@ -101,7 +101,10 @@ func isRegisterFunction(f string) bool { return f == "read" || f == "write" || f
 // or [key, from, to].
 func hasKey(e *lineEvent) bool {
 	pair := parts(e.Value)
-	return isFlatCAS(e, pair) || len(pair) == 2 && (e.F != "cas" || len(parts(pair[1])) == 2)
+	if isFlatCAS(e, pair) {
+		return true
+	}
+	return len(pair) == 2 && (e.F != "cas" || len(parts(pair[1])) == 2)
 }
 
 // mixedKeys describes two invocations, of which only the first has a key.

@@ -62,7 +62,10 @@ func transactionOf(written shape) shape {
 		if strings.HasPrefix(v.Raw, `["r",`) { // the usual spelling
 			return isRead(v)
 		}
-		return isWrite(v) || v.Get("0").Str == "r" && isRead(v)
+		if isWrite(v) {
+			return true
+		}
+		return v.Get("0").Str == "r" && isRead(v)
 	})
 }
 

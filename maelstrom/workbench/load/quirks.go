@@ -92,7 +92,8 @@ func (q *quirks) key(b *block, threads []*thread) int {
 			b.touched[t.process] = true
 		}
 	}
-	if touch(); len(b.touched) > processLimit {
+	touch()
+	if len(b.touched) > processLimit {
 		q.renew(b)
 		touch()
 	}

@@ -143,8 +143,8 @@ func (c *Client) readOK(reply []byte, got map[string][]byte, kind string, wanted
 	}
 	for name, text := range got {
 		_, known := wanted[name]
-		known = known || name == "type" || name == "in_reply_to" ||
-			name == "msg_id" && isInteger(text)
+		isValidID := name == "msg_id" && isInteger(text)
+		known = known || name == "type" || name == "in_reply_to" || isValidID
 		if !known {
 			return malformed(reply, kind, wanted,
 				"its %s_ok has the extra or malformed field %.50q", kind, name)

@@ -113,7 +113,7 @@ func appendString(b []byte, text string) []byte {
 			b = append(b, '\\', byte(r))
 		case r == '\n':
 			b = append(b, `\n`...)
-		case r < ' ' || r >= 0x7f && r < 0xa0:
+		case r < ' ' || (r >= 0x7f && r < 0xa0):
 			b = fmt.Appendf(b, `\u%04x`, r)
 		default:
 			b = append(b, string(r)...)

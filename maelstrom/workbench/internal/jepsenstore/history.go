@@ -60,7 +60,8 @@ func parseEvent(line string) (e event) {
 		case "time":
 			e.Time = time.Duration(v.Int())
 		case "process":
-			if e.process = history.Process(v.Int()); v.Type == gjson.String {
+			e.process = history.Process(v.Int())
+			if v.Type == gjson.String {
 				e.process = history.Nemesis
 			}
 		case "phase":
@@ -186,7 +187,8 @@ func appendMicroOp(b []byte, op gjson.Result) []byte {
 	first := true
 	return appendElements(b, op, func(b []byte, v gjson.Result) []byte {
 		keyword := first && slices.Contains([]string{"r", "w", "append", "send", "poll"}, v.Str)
-		if first = false; keyword {
+		first = false
+		if keyword {
 			return append(append(b, ':'), v.Str...)
 		}
 		return appendJSON(b, v)

@@ -132,7 +132,8 @@ func lanes(arrows []arrow) []string {
 	rank := map[string]int{}
 	for _, a := range arrows {
 		for _, id := range []string{a.Src, a.Dest} {
-			if rank[id] = 1; isClient(id) {
+			rank[id] = 1
+			if isClient(id) {
 				rank[id] = 0
 			}
 		}

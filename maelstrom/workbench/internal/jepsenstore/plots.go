@@ -162,7 +162,8 @@ func (p plot) draw(h *history.History) canvas {
 		var last image.Point
 		for i, at := range s.points {
 			here := image.Pt(column(at.seconds), y.place(at.value, frameBottom, frameTop))
-			if c.marker(here, s.shape, s.ink); p.connected && i > 0 {
+			c.marker(here, s.shape, s.ink)
+			if p.connected && i > 0 {
 				c.line(last, here, s.ink)
 			}
 			last = here

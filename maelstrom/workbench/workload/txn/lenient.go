@@ -91,7 +91,8 @@ func (w *Workload) confusesElle(h *history.History) string {
 	var all spellings
 	dropsAppend := false
 	for _, op := range h.Ops {
-		if t := op.Operation.(*Transaction); op.Outcome == history.OK {
+		t := op.Operation.(*Transaction)
+		if op.Outcome == history.OK {
 			all.keys, all.values = all.keys|t.spellings.keys, all.values|t.spellings.values
 			dropsAppend = dropsAppend || t.dropsAppend
 		}
