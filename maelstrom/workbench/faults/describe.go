@@ -63,7 +63,8 @@ func describeCut(e event) string {
 			return fmt.Sprintf("cut some links between nodes (%s)", e.Kind)
 		}
 	}
-	if len(near) < len(far) || len(near) == len(far) && !slices.Contains(far, leader) {
+	winsTie := len(near) == len(far) && !slices.Contains(far, leader)
+	if len(near) < len(far) || winsTie {
 		far = near
 	}
 	return fmt.Sprintf("cut %s off from the other nodes", nameAll(far, leader))

@@ -78,11 +78,18 @@ func (n *Nemesis) guessOf(e *episode, at time.Duration) string {
 	if e.instead == "" {
 		return ""
 	}
-	haveLeaders := n.answerStatus() || n.Overheard != nil && n.Overheard.IsRaft()
-	if (e.Fault == Kill || e.Fault == Pause) && !haveLeaders {
+	if (e.Fault == Kill || e.Fault == Pause) && !n.haveLeaders() {
 		return ""
 	}
 	return guess(at, "a "+e.Fault, e.instead+" as the leader")
+}
+
+// haveLeaders reports whether the nodes answer status, or send Raft's messages.
+func (n *Nemesis) haveLeaders() bool {
+	if n.answerStatus() {
+		return true
+	}
+	return n.Overheard != nil && n.Overheard.IsRaft()
 }
 
 // guess returns the Guess of a fault that has taken other nodes for the roles that it names.

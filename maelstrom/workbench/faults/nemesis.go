@@ -144,7 +144,8 @@ func (n *Nemesis) alternate(ctx context.Context, d *schedule, until time.Duratio
 			f = n.startDrawn(d.begin(leader), due, leader)
 			continue
 		}
-		if n.endDrawn(cmp.Or(n.Test, ctx), f, max(at, restarted)); len(f.Killed) > 0 {
+		n.endDrawn(cmp.Or(n.Test, ctx), f, max(at, restarted))
+		if len(f.Killed) > 0 {
 			restarted = n.Recorder.Now()
 		}
 		f = nil
@@ -238,7 +239,8 @@ func (n *Nemesis) started(id string) {
 		if !slices.Contains(e.Paused, id) || n.Recorder.Now() >= n.Limit {
 			continue
 		}
-		if n.pause(id); n.confirm() {
+		n.pause(id)
+		if n.confirm() {
 			n.change("start-"+e.Fault, e, n.hit(e), "")
 		}
 	}

@@ -38,7 +38,9 @@ func (n *Nemesis) weather() network.Weather {
 func (n *Nemesis) describe(e *episode, ends bool, hit []string, leader string) string {
 	text := e.describe(ends, n.Nodes, hit, leader)
 	switch {
-	case e.line == 0 || e.isEmpty() && ends:
+	case e.line == 0: // not from a plan
+		return text
+	case e.isEmpty() && ends:
 		return text
 	case e.isEmpty():
 		text = "cut no link, because one side has no node"

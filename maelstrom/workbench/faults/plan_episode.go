@@ -20,7 +20,8 @@ func (n *Nemesis) plannedEpisode(l faultplan.Line, leader string, seed uint64) *
 	}
 	followers := n.candidates(l, leader, seed)
 	wantsLeader := l.Count(faultplan.Leader, n.Nodes) > 0
-	if e.aimed = wantsLeader && leader != ""; leader == "" && l.HasRoles(n.Nodes) {
+	e.aimed = wantsLeader && leader != ""
+	if leader == "" && l.HasRoles(n.Nodes) {
 		var taken []string
 		if wantsLeader {
 			leader, followers = followers[0], followers[1:]

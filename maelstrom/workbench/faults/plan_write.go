@@ -92,7 +92,8 @@ func cutsOf(g network.Grudge, nodes []string) (fault string, cuts []faultplan.Ta
 		if fault == Partition { // the earlier cuts cover both directions
 			receivers = members.Without(receivers, done)
 		}
-		if done = append(done, senders...); len(receivers) > 0 {
+		done = append(done, senders...)
+		if len(receivers) > 0 {
 			cuts = append(cuts, faultplan.Target{senders, receivers})
 		}
 	}

@@ -44,7 +44,8 @@ func (d *schedule) one() string { return d.nodes[d.draws.IntN(len(d.nodes))] }
 // not depend on the leader.
 func (d *schedule) aim(e *episode, leader string) string {
 	drawn := d.one()
-	if e.aimed = true; leader != "" {
+	e.aimed = true
+	if leader != "" {
 		return leader
 	}
 	e.instead = drawn

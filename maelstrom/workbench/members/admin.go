@@ -140,7 +140,8 @@ func (c *Call) Interpret(r network.Reply, nodes []string) *protocol.Fault {
 	kind, _ := protocol.AsString(r.Fields["type"])
 	if kind == "error" {
 		code, ok := protocol.AsInt(r.Fields["code"])
-		if c.Code = history.Code(code); !ok || code <= 0 || code > 1<<30 {
+		c.Code = history.Code(code)
+		if !ok || code <= 0 || code > 1<<30 {
 			c.Code = history.UnknownError
 			return &protocol.Fault{Why: "it is an error without a code", Asks: `an error has "code", an integer from Maelstrom's table`}
 		}
@@ -211,7 +212,8 @@ func ProbeMembership(ctx context.Context, cfg process.Config) error {
 				return
 			}
 			f := call.Interpret(r, c.Nodes)
-			if known = f == nil && (call.Code == 0 || call.Code == AdminNotNow); call.Code != AdminNotNow {
+			known = f == nil && (call.Code == 0 || call.Code == AdminNotNow)
+			if call.Code != AdminNotNow {
 				said = protocol.Excerpt(r.Line)
 				return
 			}

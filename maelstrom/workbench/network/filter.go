@@ -44,7 +44,8 @@ func (rt *Network) intercept(id int, m protocol.Message) bool {
 	}
 	p := &Packet{Message: m, id: id, sent: rt.Clock.Now()}
 	action := rt.filter(p)
-	if p.held = action == Hold; action == Drop {
+	p.held = action == Hold
+	if action == Drop {
 		rt.drop(p)
 	}
 	return action != Pass

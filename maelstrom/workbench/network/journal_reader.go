@@ -54,7 +54,8 @@ func ReadJournal(r io.Reader, handle func(JournalRecord)) (JournalSummary, error
 		return n, line, err
 	})
 	for lines.Scan() {
-		if len(lines.Bytes()) == 0 || !terminated && !json.Valid(lines.Bytes()) {
+		isTruncated := !terminated && !json.Valid(lines.Bytes())
+		if len(lines.Bytes()) == 0 || isTruncated {
 			continue
 		}
 		if record, ok := parseRecord(lines.Text()); ok {

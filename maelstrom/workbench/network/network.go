@@ -303,7 +303,8 @@ func (rt *Network) flood() *protocol.Fault {
 		}
 	}
 	clear := most >= maxWaiting/10
-	if rt.flooded = clear || len(rt.weather.Paused) == 0; !clear {
+	rt.flooded = clear || len(rt.weather.Paused) == 0
+	if !clear {
 		return nil // no sender dominates: the machine is too slow for this many nodes
 	}
 	return &protocol.Fault{

@@ -102,7 +102,8 @@ func (t Target) checkSides(fault string, nodes []string) error {
 	hasAll := func(group []string) bool {
 		return len(group) >= len(nodes) && len(without(nodes, group)) == 0
 	}
-	if len(t) == 1 && hasOthers || slices.ContainsFunc(t, hasAll) {
+	hasOthersOnOnlySide := len(t) == 1 && hasOthers
+	if hasOthersOnOnlySide || slices.ContainsFunc(t, hasAll) {
 		return errors.New("one side has all nodes, so no link is cut; move some to the other side")
 	}
 	return nil

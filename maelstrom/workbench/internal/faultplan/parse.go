@@ -173,10 +173,11 @@ func (l *Line) parseTargets(words []string) error {
 		if cutsLinks {
 			groups = strings.Split(part, separator)
 		}
+		hasWrongSideCount := l.Fault == OneWay && len(groups) != 2
 		var t Target
 		for _, group := range groups {
 			nodes := strings.Fields(strings.ReplaceAll(group, ",", " "))
-			if isWrong(nodes) || l.Fault == OneWay && len(groups) != 2 {
+			if isWrong(nodes) || hasWrongSideCount {
 				return fmt.Errorf("%s needs nodes as in %s, not %.60q",
 					l.Fault, examples[l.Fault], text)
 			}

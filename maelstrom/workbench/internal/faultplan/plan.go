@@ -63,7 +63,8 @@ func (p Plan) Faults() (used []string) {
 // Last returns the latest time that the plan names.
 func (p Plan) Last() (last time.Duration) {
 	for _, l := range p {
-		if last = max(last, l.From); l.Until != End {
+		last = max(last, l.From)
+		if l.Until != End {
 			last = max(last, l.Until)
 		}
 	}

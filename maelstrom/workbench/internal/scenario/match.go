@@ -107,7 +107,8 @@ func Granted(m *Message) bool { return m.Granted }
 
 // Rejection matches a failed AppendEntries reply, and Maelraft's reply to a message of an old term.
 func Rejection(m *Message) bool {
-	return m.Kind == raftmsg.AppendReply && !m.Success || m.Kind == raftmsg.StaleTerm
+	isFailedAppend := m.Kind == raftmsg.AppendReply && !m.Success
+	return isFailedAppend || m.Kind == raftmsg.StaleTerm
 }
 
 // HasEntries matches an AppendEntries that is more than a heartbeat.

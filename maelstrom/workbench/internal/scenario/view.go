@@ -88,7 +88,7 @@ func (v *view) sent(m *Message) {
 	}
 	switch m.Kind {
 	case raftmsg.RequestVote:
-		m.Open = m.Term > max(to.term, to.told) || m.Native && m.Term > to.told
+		m.Open = m.Term > to.told && (m.Native || m.Term > to.term)
 		from.told = max(from.told, m.Term)
 		v.campaigns(from, m.Term)
 	case raftmsg.VoteReply:

@@ -71,7 +71,7 @@ func javaDouble(f float64) string {
 		return "##" + strings.TrimPrefix(strconv.FormatFloat(f, 'f', -1, 64), "+")
 	}
 	format := byte('E')
-	if size := math.Abs(f); size == 0 || size >= 1e-3 && size < 1e7 {
+	if size := math.Abs(f); size == 0 || (size >= 1e-3 && size < 1e7) {
 		format = 'f'
 	}
 	digits, exponent, hasExponent := strings.Cut(strconv.FormatFloat(f, format, -1, 64), "E")

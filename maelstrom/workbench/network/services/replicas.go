@@ -67,7 +67,9 @@ func (s *replicas) merge(source, dest int) {
 	s.clocks[dest] = max(s.clocks[source], s.clocks[dest])
 	for key := range s.differ {
 		c := s.keys[key]
-		if from, to := c.of[source], c.of[dest]; to.nth == 0 || from.nth > 0 && from.stamp >= to.stamp {
+		from, to := c.of[source], c.of[dest]
+		sourceWins := from.nth > 0 && from.stamp >= to.stamp
+		if to.nth == 0 || sourceWins {
 			c.of[dest] = from
 			s.keys[key] = c
 		}
