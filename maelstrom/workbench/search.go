@@ -69,7 +69,8 @@ func (c SearchCommand) search(ctx context.Context, out *report.Printer, s *virtu
 		s.Coverage, s.Unserved = &coverage, outcome.Unserved
 		s.Clusters -= outcome.RetryClusters // a grader may compare the count with --clusters
 		sayCoverage(out, outcome, coverage)
-		if s.Reasons = outcome.Inconclusive; outcome.Valid() {
+		s.Reasons = outcome.Inconclusive
+		if outcome.Valid() {
 			s.Verdict = checker.Valid
 		}
 		return nil

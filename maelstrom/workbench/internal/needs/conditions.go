@@ -65,7 +65,8 @@ func (p *prover) examineCalm() {
 	}
 	addUnlessStalls := func(other virtual.Calm, text string) {
 		trial := p.run.schedule
-		if trial.Calm = &other; p.isClean(trial) {
+		trial.Calm = &other
+		if p.isClean(trial) {
 			p.add(text, len(p.run.turns)+1)
 		}
 	}

@@ -49,7 +49,7 @@ type Needs struct {
 
 // IsFaultFree reports whether the run needs no fault, or only a cluster of even size.
 func (n Needs) IsFaultFree() bool {
-	return n.NoFault || n.Even && len(n.Events) == 0
+	return n.NoFault || (n.Even && len(n.Events) == 0)
 }
 
 // Find examines a schedule that has a finding and skips no action. It returns the zero Needs if ctx

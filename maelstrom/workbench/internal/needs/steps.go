@@ -60,7 +60,8 @@ func (p *prover) examineDelivery(t story.Turn) {
 	}
 	overtakers := p.run.overtakers(t)
 	for _, by := range overtakers {
-		if event := by.Overtakes(m); p.isCleanInTime(t, by) {
+		event := by.Overtakes(m)
+		if p.isCleanInTime(t, by) {
 			text := fmt.Sprintf("the late arrival of %s, after %s", describe(m), event)
 			p.add(text, by.Step, t.Step)
 			return
@@ -80,7 +81,8 @@ func isDuplicate(a, b *virtual.Message) bool {
 		return m.Raft.Kind == raftmsg.VoteReply && m.Raft.Granted
 	}
 	isSameLink := a.Src == b.Src && a.Dest == b.Dest
-	return a == b || isVote(a) && isVote(b) && isSameLink && a.Raft.Term == b.Raft.Term
+	isSameVote := isVote(a) && isVote(b) && isSameLink && a.Raft.Term == b.Raft.Term
+	return a == b || isSameVote
 }
 
 // overtakers returns the turns that make the message of a delivery late. The latest comes first,

@@ -36,7 +36,8 @@ func anyFinding(virtual.Finding) bool { return true }
 // isSame reports whether a finding is the examined one. The name of an anomaly depends on which
 // other operations have been answered, so all anomalies count as one.
 func (t *trials) isSame(f virtual.Finding) bool {
-	return f.Rule == t.finding.Rule || f.IsAnomaly() && t.finding.IsAnomaly()
+	areAnomalies := f.IsAnomaly() && t.finding.IsAnomaly()
+	return f.Rule == t.finding.Rule || areAnomalies
 }
 
 // isClean reports whether a schedule has no finding.

@@ -31,7 +31,8 @@ func (r *Run) adviseOnRetries(findings []report.Finding) {
 			continue
 		}
 		for _, update := range updatesAtKeyOf(f.Anomaly.Ops, messages) {
-			if isAppendedTwice(update, messages) || f.Advice == "" && isRetried(update, messages) {
+			isRetryOnlyClue := f.Advice == "" && isRetried(update, messages)
+			if isAppendedTwice(update, messages) || isRetryOnlyClue {
 				findings[i].Advice = adviceRetry
 			}
 		}

@@ -104,7 +104,8 @@ func (r *Run) captions() (all []report.Caption) {
 		if i == calmFrom && r.schedule.Calm != nil {
 			all = append(all, report.Caption{At: at + virtual.Tick*3/4, Text: r.story[i]})
 		}
-		if i < min(calmFrom+calmCaptions, count) || i >= count-calmCaptions && i < count {
+		isUntold := i >= calmFrom+calmCaptions && i < count-calmCaptions
+		if i < count && !isUntold {
 			all = append(all, report.Caption{At: at + virtual.Tick*5/4, Text: sentences[i]})
 		}
 	}

@@ -60,8 +60,11 @@ func playOutage(c *virtual.Cluster, writes int, duration int64) error {
 		if i >= writes {
 			a = virtual.Action{Do: virtual.Wake, Node: latest.Src}
 		}
-		if _, err := c.Do(a); err != nil || i >= writes && c.Now() >= end {
+		if _, err := c.Do(a); err != nil {
 			return err
+		}
+		if i >= writes && c.Now() >= end {
+			return nil
 		}
 	}
 	return nil
@@ -71,7 +74,8 @@ func (s *search) drawCalm(random *rand.Rand, nodes []string) virtual.Calm {
 	calm := virtual.Calm{
 		Running: slices.Clone(nodes), Timeout: s.timeout, Idle: random.Float64() < shareIdle,
 	}
-	if running := calm.Running; random.Float64() < shareBareMajority {
+	if random.Float64() < shareBareMajority {
+		running := calm.Running
 		random.Shuffle(len(nodes), func(i, j int) { running[i], running[j] = running[j], running[i] })
 		calm.Running = slices.Sorted(slices.Values(running[:len(nodes)/2+1]))
 	}

@@ -39,7 +39,8 @@ func (s *script) provokeRetry(leader string) {
 
 	s.network.delays = isResult
 	s.act(s.newWrite(follower, forwardedKey))
-	if s.settle(); s.answers > answers {
+	s.settle()
+	if s.answers > answers {
 		return // it has refused the write, or needs no reply
 	}
 	s.network.delays = func(m *virtual.Message) bool { return isResult(m) || isRetry(m) }

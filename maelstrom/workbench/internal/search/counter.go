@@ -81,7 +81,8 @@ func (s *script) increment(node string, count int) {
 func (s *script) outrunSnapshot() {
 	for range 3 {
 		before := s.snapshotIndex()
-		if s.commit(s.increment, 2); s.snapshotIndex() == before {
+		s.commit(s.increment, 2)
+		if s.snapshotIndex() == before {
 			return
 		}
 	}

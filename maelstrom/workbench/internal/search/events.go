@@ -139,7 +139,8 @@ func (l *shownLog) confirmsRestore(request *raftmsg.Message, sent []*raftmsg.Mes
 	isShown := slices.ContainsFunc(sent, follows)
 	if request != nil {
 		reply := replyTo(request, sent)
-		isShown = isShown || follows(request) && reply != nil && reply.Success
+		isAccepted := follows(request) && reply != nil && reply.Success
+		isShown = isShown || isAccepted
 		mayRefill := request.Kind == raftmsg.InstallSnapshot || len(request.Entries) > 0
 		l.isRestoring = l.isRestoring && (follows(request) || !mayRefill)
 	}

@@ -48,7 +48,8 @@ func (s *script) playNewLeader() bool {
 	u := s.replaceUnannounced(old, stale)
 	successor := s.other(old, s.laggard)
 	s.network.delays = func(m *virtual.Message) bool {
-		return m.Src == old && m.Raft.Kind.IsFromLeader() || m.Raft.Kind.IsFromFollower()
+		isFromOldLeader := m.Src == old && m.Raft.Kind.IsFromLeader()
+		return isFromOldLeader || m.Raft.Kind.IsFromFollower()
 	}
 	s.promote(successor)
 	s.askLaggard(u)
@@ -66,7 +67,10 @@ func (s *script) replaceUnannounced(leader string, stale int) update {
 	}
 	isHeld := s.network.delays
 	s.network.delays = func(m *virtual.Message) bool {
-		return m.Raft.LeaderCommit.N > known || isHeld != nil && isHeld(m)
+		if m.Raft.LeaderCommit.N > known {
+			return true // it announces the commit
+		}
+		return isHeld != nil && isHeld(m)
 	}
 	return s.replace(leader, stale)
 }

@@ -36,7 +36,8 @@ func (s *scheduler) needsPersistence(m *virtual.Message) bool {
 		return request != nil &&
 			(len(request.Raft.Entries) > 0 || request.Raft.Kind == raftmsg.InstallSnapshot)
 	}
-	return m.Raft.Kind == raftmsg.SnapshotReply || m.Raft.Kind == raftmsg.VoteReply && m.Raft.Granted
+	isVote := m.Raft.Kind == raftmsg.VoteReply && m.Raft.Granted
+	return m.Raft.Kind == raftmsg.SnapshotReply || isVote
 }
 
 // onElected tests a new leader before it has replicated anything.

@@ -30,7 +30,8 @@ func (r *retryScript) loseRequest(kind virtual.Kind, elects bool) bool {
 		request.Do, request.From = kind, r.value
 	}
 	r.act(request)
-	if r.work(); r.isAnswered() { // it has refused the request
+	r.work()
+	if r.isAnswered() { // it has refused the request
 		return false
 	}
 	if elects {

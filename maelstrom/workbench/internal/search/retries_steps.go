@@ -19,7 +19,9 @@ func (r *retryScript) forward() {
 	isHeld := r.network.delays
 	defer func() { r.network.delays = isHeld }()
 	r.network.delays = func(m *virtual.Message) bool {
-		return isHeld(m) && !r.isAttempt(m) || r.round == roundUnaware && m.Dest == r.follower
+		staysHeld := isHeld(m) && !r.isAttempt(m)
+		isForUnawareFollower := r.round == roundUnaware && m.Dest == r.follower
+		return staysHeld || isForUnawareFollower
 	}
 	write := r.newWrite(r.follower, forwardedKey)
 	requests := []func(){
@@ -30,7 +32,8 @@ func (r *retryScript) forward() {
 	for i := range requests { // a follower may forward only the first until that has a reply
 		inTurn(requests, r.round+i)()
 	}
-	if r.work(); len(r.attempts()) == 0 { // it may forward on a timer
+	r.work()
+	if len(r.attempts()) == 0 { // it may forward on a timer
 		r.beat()
 	}
 	replacement := r.newWrite(r.first, forwardedKey)
@@ -130,7 +133,10 @@ func (r *retryScript) install(node string) {
 	isHeld := r.network.delays
 	defer func() { r.network.delays = isHeld }()
 	r.network.delays = func(m *virtual.Message) bool {
-		return m.IsCampaign() && m.Src != node || isHeld != nil && isHeld(m)
+		if m.IsCampaign() && m.Src != node {
+			return true // from a rival
+		}
+		return isHeld != nil && isHeld(m)
 	}
 	if r.hasLeader() && r.leaders.latest != node {
 		r.network.minority = []string{r.leaders.latest}

@@ -196,7 +196,8 @@ func (s *search) findNext(ctx context.Context) (Outcome, error) {
 	before := s.total.Clusters
 	play := func(d *virtual.Driver, number int) played { return s.play(d, before+number) }
 	inOrder(ctx, s.drivers, s.length-before, play, func(p played) bool {
-		if last = p; p.err != nil {
+		last = p
+		if p.err != nil {
 			return false
 		}
 		s.total.add(p)
@@ -223,7 +224,8 @@ func (s *search) findNext(ctx context.Context) (Outcome, error) {
 	finding, err := s.reduce(ctx, Finding{
 		Cluster: outcome.Clusters, Unshrunk: violation.After, Schedule: last.schedule,
 	})
-	if outcome.Finding = finding; finding == nil && err == nil {
+	outcome.Finding = finding
+	if finding == nil && err == nil {
 		why := fmt.Sprintf(reasonUnconfirmed, outcome.Clusters, violation.Rule)
 		outcome.Inconclusive = []string{why}
 	}

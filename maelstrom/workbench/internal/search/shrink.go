@@ -148,7 +148,8 @@ func (s *shrinker) adoptFirst(trials [][]virtual.Action) int {
 		last = r
 		return r.breaking == nil && r.err == nil
 	})
-	if s.err = last.err; last.breaking == nil {
+	s.err = last.err
+	if last.breaking == nil {
 		return -1
 	}
 	s.best.Actions, s.messages = last.breaking.Schedule().Actions, last.breaking.Messages()

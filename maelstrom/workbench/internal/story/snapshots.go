@@ -43,8 +43,8 @@ func (t Turn) answersSnapshot(m *virtual.Message) bool {
 // snapshotAnswer says what a reply shows of the snapshot that a node has received.
 func (n *narrator) snapshotAnswer(request, reply *virtual.Message) string {
 	r, end := reply.Raft, request.Raft.LastLogIndex.N
-	isRejection := r.HasResult && !r.Success ||
-		gjson.GetBytes(reply.Body, "success").Type == gjson.False
+	hasFailed := r.HasResult && !r.Success
+	isRejection := hasFailed || gjson.GetBytes(reply.Body, "success").Type == gjson.False
 	switch {
 	case isRejection || r.Term > request.Raft.Term:
 		return "rejects it"

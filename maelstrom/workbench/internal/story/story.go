@@ -143,9 +143,11 @@ func (n *narrator) responses(t Turn) []string {
 		}
 	}
 	for _, p := range phrases {
-		switch to := receivers[p]; {
+		to := receivers[p]
+		isBroadcast := len(to) == len(n.nodes)-1 && len(to) > 1
+		switch {
 		case p.implied && len(all) > 0:
-		case p.preposition == "" || len(to) == len(n.nodes)-1 && len(to) > 1:
+		case p.preposition == "" || isBroadcast:
 			all = append(all, p.text)
 		default:
 			all = append(all, p.text+" "+p.preposition+" "+strings.Join(to, " "))

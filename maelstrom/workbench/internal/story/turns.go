@@ -112,9 +112,12 @@ func (t Turn) Campaigns() bool { return slices.ContainsFunc(t.Out, (*virtual.Mes
 // Overtakes says what has happened in the turn that makes a message in flight late, as in "n0 has
 // restarted". It returns "" if the order of the two is an ordinary one.
 func (t Turn) Overtakes(m *virtual.Message) string {
+	if t.Node != m.Dest {
+		return ""
+	}
+	isOutdated := m.MayRepeat() && m.Raft.Term < t.After.Term
 	switch change := t.change(); {
-	case t.Node != m.Dest:
-	case change != "" && (m.IsReply() || m.MayRepeat() && m.Raft.Term < t.After.Term):
+	case change != "" && (m.IsReply() || isOutdated):
 		return t.Node + " " + change
 	case t.Do == virtual.Deliver && t.In.Src == m.Src && t.In.ID > m.ID:
 		return fmt.Sprintf("%s has got a later message from %s", t.Node, m.Src)

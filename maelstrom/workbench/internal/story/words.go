@@ -107,8 +107,9 @@ func (n *narrator) outgoing(t Turn, m *virtual.Message) phrase {
 func entries(m raftmsg.Message) string {
 	count := int64(len(m.Entries))
 	first, last := m.PrevLogIndex.N+1, m.PrevLogIndex.N+count
+	lacksIndexes := count > 0 && !m.PrevLogIndex.Known
 	switch {
-	case m.Opaque || count > 0 && !m.PrevLogIndex.Known:
+	case m.Opaque || lacksIndexes:
 		return "entries" + change(m)
 	case count == 0:
 		return "a heartbeat"

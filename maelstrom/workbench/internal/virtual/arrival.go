@@ -39,9 +39,11 @@ func (a arrival) bindingReply() *Message {
 		}
 		return m.Raft.Kind.IsFromFollower()
 	})
-	if m == nil || m.SentAt != a.at || m.Dest != a.Src ||
-		m.Raft.InReplyTo.Known && m.Raft.InReplyTo != a.Raft.MsgID {
+	if m == nil || m.SentAt != a.at || m.Dest != a.Src {
 		return nil
+	}
+	if m.Raft.InReplyTo.Known && m.Raft.InReplyTo != a.Raft.MsgID {
+		return nil // it replies to another request
 	}
 	return m
 }
@@ -65,7 +67,8 @@ func (a arrival) isAwaitedFor(request *Message) bool {
 // for the same vote again in a new message.
 func (a arrival) isRepeated() bool {
 	return slices.ContainsFunc(a.cluster.messages, func(m *Message) bool {
-		isSame := m == a.Message || a.IsCampaign() && asksTheSame(m, a.Message)
+		asksForSameVote := a.IsCampaign() && asksTheSame(m, a.Message)
+		isSame := m == a.Message || asksForSameVote
 		return isSame && m.Delivered() && m.DeliveredAt[0] < a.at
 	})
 }

@@ -124,7 +124,8 @@ func (d *Driver) start(c *Cluster) error {
 // describeStart adds to an exit or a hang during the first init what is special about that start.
 func (d *Driver) describeStart(err error) error {
 	var e *NodeError
-	if !errors.As(err, &e) || e.Problem != Exited && e.Problem != Hung {
+	isExitOrHang := errors.As(err, &e) && (e.Problem == Exited || e.Problem == Hung)
+	if !isExitOrHang {
 		return err
 	}
 	e.Text += "\nThat was its first input in virtual time (see docs/virtual-time.md)"

@@ -96,7 +96,8 @@ func (s *settler) busiestFollower(r *reign) string {
 	busiest := r.leader // in a cluster of one
 	for _, node := range s.Running {
 		last := r.link(node).request
-		if node != r.leader && (busiest == r.leader || last != nil && !isHeartbeat(&last.Raft)) {
+		isBusy := last != nil && !isHeartbeat(&last.Raft)
+		if node != r.leader && (busiest == r.leader || isBusy) {
 			busiest = node
 		}
 	}

@@ -78,7 +78,8 @@ func (v *view) read(m *Message, isCalm bool) (advances bool) {
 	case raftmsg.AppendReply, raftmsg.SnapshotReply:
 		return v.readReply(m)
 	case raftmsg.VoteReply:
-		if asked := v.requestOf(m); r.Granted {
+		asked := v.requestOf(m)
+		if r.Granted {
 			delete(v.refused, r.From)
 		} else if asked != nil && asked.Raft.Kind == raftmsg.RequestVote &&
 			asked.Raft.Term == r.Term {
