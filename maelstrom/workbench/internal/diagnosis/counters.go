@@ -254,7 +254,8 @@ func overwrittenCounter(r *run, a checker.Anomaly) explanation {
 			return false
 		}
 		// A node that is the only writer of a key need not read it before each write.
-		return a.before.Src != a.Src || a.basis != nil && unread[a.slot] <= 0
+		readsBeforeWrites := a.basis != nil && unread[a.slot] <= 0
+		return a.before.Src != a.Src || readsBeforeWrites
 	})
 	if write == nil {
 		return explanation{}
@@ -312,8 +313,8 @@ func (r *run) addBehind(read *history.Op) *history.Op {
 		isApplied := slices.ContainsFunc(accesses, func(a *access) bool {
 			return a.updates() && a.total()-a.before.total() == deltaOf(add)
 		})
-		return len(accesses) > 0 && isApplied != succeeded(add) ||
-			slices.ContainsFunc(t.callsFor(add), isCutOff)
+		contradictsOutcome := len(accesses) > 0 && isApplied != succeeded(add)
+		return contradictsOutcome || slices.ContainsFunc(t.callsFor(add), isCutOff)
 	}
 	isUnstored := func(add *history.Op) bool {
 		return isOdd(add) && !slices.ContainsFunc(t.accessesFor(add), t.store.isVisible)

@@ -231,7 +231,8 @@ func (r *run) knownSum(c tally, node string, k knowledge) (least, most int) {
 		if add.Node == node {
 			surely, possibly = succeeded(add), true
 		}
-		if delta := deltaOf(add); surely {
+		delta := deltaOf(add)
+		if surely {
 			least, most = least+delta, most+delta
 		} else if possibly {
 			least, most = least+min(delta, 0), most+max(delta, 0)

@@ -32,7 +32,8 @@ func (t *traffic) attribute() {
 		case m.isReply() || t.isClient(m.Dest):
 		case t.isClient(m.Src):
 			m.op = cmp.Or(m.op, current[m.Src])
-			if current[m.Src] = m.op; m.op != nil {
+			current[m.Src] = m.op
+			if m.op != nil {
 				open[m.Dest] = append(open[m.Dest], m)
 			}
 		default:
@@ -72,7 +73,10 @@ func (m *message) spans(call *message) bool {
 
 // timedOut reports whether the client has given up on its request.
 func (m *message) timedOut() bool {
-	return m.reply == nil || m.op.Code == history.Timeout && m.reply.Sent > m.op.Returned.Time
+	if m.reply == nil {
+		return true
+	}
+	return m.op.Code == history.Timeout && m.reply.Sent > m.op.Returned.Time
 }
 
 // subjects returns the numbers of the keys or the element that a message names in the workloads'
@@ -111,7 +115,8 @@ func (t *traffic) promptedBy(request *message) (all []*message) {
 	prompted := request.End
 	for _, call := range t.callsOf(request) {
 		content := call.Type + call.payload()
-		if periodic[call.Type] || call.Sent > prompted+reaction && !sent[content] {
+		isLateAndNew := call.Sent > prompted+reaction && !sent[content]
+		if periodic[call.Type] || isLateAndNew {
 			continue
 		}
 		all, sent[content] = append(all, call), true

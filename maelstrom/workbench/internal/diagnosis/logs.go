@@ -95,7 +95,8 @@ func pollExcludesOffset(r *run, a checker.Anomaly) explanation {
 			}
 			send := t.lastRequest(sends[place{key, got[0]}])
 			value := m.reply.field("msgs." + key + ".0.1").Raw
-			if slices.Min(got) <= from || send != nil && send.field("msg").Raw != value {
+			isWrongMessage := send != nil && send.field("msg").Raw != value
+			if slices.Min(got) <= from || isWrongMessage {
 				return explanation{}
 			}
 			skipped[place{key, from}] = true
@@ -127,9 +128,12 @@ func commitKeptLocally(r *run, a checker.Anomaly) explanation {
 	}
 	// A node may pass its commits on in the background, under any name.
 	mayHaveCommit := func(m *message) bool {
+		if mentionsCommits(m) {
+			return true
+		}
 		inBackground := t.unprompted[m.habit()] && m.Sent >= commit.Invoked.Time
-		return mentionsCommits(m) ||
-			inBackground && slices.Contains(number.FindAllString(m.payload(), -1), placeOf(a).key)
+		return inBackground &&
+			slices.Contains(number.FindAllString(m.payload(), -1), placeOf(a).key)
 	}
 	if slices.ContainsFunc(t.calls(commit.Node, -forever, forever), mayHaveCommit) {
 		return explanation{}

@@ -49,7 +49,8 @@ var wrongPolls = []string{
 // that no client has sent, so the finding need not be an anomaly.
 func pairsSwapped(r *run, f report.Finding) explanation {
 	isAboutPolls := f.Anomaly != nil && slices.Contains(wrongPolls, f.Anomaly.Name)
-	if r.Workload != "kafka" || !isAboutPolls && !r.isDoubt(f) || !r.pollsAreReversed() {
+	mayResultFromSwap := isAboutPolls || r.isDoubt(f)
+	if r.Workload != "kafka" || !mayResultFromSwap || !r.pollsAreReversed() {
 		return explanation{}
 	}
 	return explanation{

@@ -71,7 +71,8 @@ func (t *traffic) causesOf(calls []*message) causes {
 func (t *traffic) inbox(node, kind string) []*message {
 	all := where(t.to[node], func(m *message) bool {
 		isRequest := m.op != nil && m.op.Phase != history.Setup
-		return m.delivered() && (isRequest || t.isNode(m.Src) && m.Type == kind && !m.isReply())
+		isPeerCall := t.isNode(m.Src) && m.Type == kind && !m.isReply()
+		return m.delivered() && (isRequest || isPeerCall)
 	})
 	slices.SortStableFunc(all, func(a, b *message) int { return cmp.Compare(a.End, b.End) })
 	return all

@@ -95,7 +95,8 @@ func (t *traffic) mayHaveCommitted(requests, replies raftMessages) bool {
 		}
 	}
 	acknowledgements := raftMessages(where(replies.agreeing(), func(m *raftMessage) bool {
-		return carriers[m.request] || m.request == nil && len(carriers) > 0
+		mayAnswerCarrier := m.request == nil && len(carriers) > 0
+		return carriers[m.request] || mayAnswerCarrier
 	}))
 	return t.isMajority(acknowledgements.senders())
 }

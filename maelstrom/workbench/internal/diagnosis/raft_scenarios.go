@@ -33,8 +33,11 @@ var impasses = []func(impasse) explanation{
 // scenarioNotReached says what the nodes did while the bench waited for them.
 func scenarioNotReached(r *run, f report.Finding) explanation {
 	s := r.scenarioOf(f)
-	if s == nil || s.Skipped || s.Unreadable != "" || s.To == 0 && s.WaitTo == 0 {
+	if s == nil || s.Skipped || s.Unreadable != "" {
 		return explanation{}
+	}
+	if s.To == 0 && s.WaitTo == 0 {
+		return explanation{} // there is no period to examine
 	}
 	t := r.traffic()
 	if !t.complete || r.isDisturbed() {

@@ -209,7 +209,8 @@ func (r *run) lostWithMajority(kills []history.Moment) explanation {
 		hit := where(r.Nodes, func(n string) bool { return slices.Contains(r.Kills(n), kill) })
 		if 2*len(hit) > len(r.Nodes) && !r.traffic().usesServices() {
 			e := explanation{evidence: []string{killLine(kill, hit...)}}
-			if r.storage == InMemory || r.storage == UnknownStorage && !r.outlives(kill, hit) {
+			seemsInMemory := r.storage == UnknownStorage && !r.outlives(kill, hit)
+			if r.storage == InMemory || seemsInMemory {
 				e.advice = r.restartAdvice(adviceStore)
 			}
 			return e
@@ -250,7 +251,8 @@ func dataOf(op *history.Op) (written, read []datum) {
 	}
 	for _, m := range microOps(op) {
 		for _, value := range valuesOf(m) {
-			if d := (datum{strconv.Itoa(m.Key), strconv.Itoa(value)}); isWrite(m) {
+			d := datum{strconv.Itoa(m.Key), strconv.Itoa(value)}
+			if isWrite(m) {
 				written = append(written, d)
 			} else {
 				read = append(read, d)

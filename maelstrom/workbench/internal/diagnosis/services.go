@@ -98,7 +98,7 @@ const moveToLinKV = "Keep the value in lin-kv, update it with cas, and retry whe
 // anyway, and seq-kv returns stale values. The counters' challenge requires seq-kv, and
 // staleCounter has the remedy for that.
 func (r *run) needsLinKV(service string) bool {
-	return service == "lww-kv" || service == "seq-kv" && !r.isCounter()
+	return service == "lww-kv" || (service == "seq-kv" && !r.isCounter())
 }
 
 // overwritten finds a read and a write between which another update was stored. That update must be
@@ -119,7 +119,8 @@ func overwritten(r *run, a checker.Anomaly) explanation {
 			return other != write && other.slot == write.slot && other.basis != nil &&
 				other.basis.value == write.basis.value
 		})
-		concerns := races || !collides && slices.Contains(own, write.before)
+		overwritesOwn := !collides && slices.Contains(own, write.before)
+		concerns := races || overwritesOwn
 		if concerns && r.decides(write.slot, a) {
 			return r.explainOverwrite(write)
 		}

@@ -219,7 +219,8 @@ func forwardingLoop(r *run, _ checker.Anomaly) explanation {
 // because overloaded nodes seem to have mistakes that they do not have.
 func duringFlood(r *run, f report.Finding) explanation {
 	flood, op := r.strictExample(checker.Flood), r.unserved(f)
-	mayFollow := slices.Contains(divergence, f.Name) || op != nil && op.Code == history.Timeout
+	isTimeout := op != nil && op.Code == history.Timeout
+	mayFollow := slices.Contains(divergence, f.Name) || isTimeout
 	if flood.Name == "" || !mayFollow {
 		return explanation{}
 	}

@@ -48,7 +48,8 @@ func (r *run) haltsNodesDuring(op *history.Op) bool {
 
 // isCutOff reports whether the network has dropped a request or its reply.
 func isCutOff(call *message) bool {
-	return !call.delivered() || call.reply != nil && !call.reply.delivered()
+	isReplyDropped := call.reply != nil && !call.reply.delivered()
+	return !call.delivered() || isReplyDropped
 }
 
 // clientRequests returns the requests of clients that were sent to a node from a time on.

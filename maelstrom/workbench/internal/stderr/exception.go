@@ -89,14 +89,22 @@ type exception struct {
 
 // startsException reports whether a line starts another exception than e, which may be nil.
 func startsException(line string, e *exception) bool {
-	if !mayStart(line) || e != nil && e.awaitsMessage() && !strings.Contains(line, "Traceback") {
+	if !mayStart(line) {
 		return false
+	}
+	if e != nil && e.awaitsMessage() && !strings.Contains(line, "Traceback") {
+		return false // the line may be e's message
 	}
 	line = groupMargin.ReplaceAllString(line, "")
 	return messageLine.MatchString(line) || openingLine.MatchString(line)
 }
 
-func (e *exception) hasEnded() bool { return e.gap > maxWait || e.gap > maxGap && e.message != "" }
+func (e *exception) hasEnded() bool {
+	if e.message == "" {
+		return e.gap > maxWait
+	}
+	return e.gap > maxGap
+}
 
 // hasTrace tells an exception from a line of the log that only starts like one.
 func (e *exception) hasTrace() bool { return e.gap < e.length || e.isMixed() }
@@ -137,7 +145,10 @@ func (e *exception) readMessage(line string) {
 
 // isMessage reports whether a line names an exception, given its distance from the last frame.
 func isMessage(line string, gap int) bool {
-	return messageLine.MatchString(line) || gap <= messageGap && laterMessage.MatchString(line)
+	if messageLine.MatchString(line) {
+		return true
+	}
+	return gap <= messageGap && laterMessage.MatchString(line)
 }
 
 func (e *exception) readFrame(line string) {
@@ -152,8 +163,8 @@ func (e *exception) readFrame(line string) {
 		return
 	}
 	e.gap = 0
-	isLibrary := libraryFrame.MatchString(line) ||
-		e.goroutines > 0 && goLibraryCall.MatchString(e.previous)
+	isGoLibrary := e.goroutines > 0 && goLibraryCall.MatchString(e.previous)
+	isLibrary := isGoLibrary || libraryFrame.MatchString(line)
 	if isLibrary || e.goroutines > 1 {
 		return
 	}
