@@ -187,7 +187,7 @@ func binFor(end time.Duration) time.Duration {
 	for decade := 100 * time.Millisecond; ; decade *= 10 {
 		for _, step := range []time.Duration{1, 2, 5} {
 			bin := decade * step
-			if end/bin < fewBins || bin >= time.Second && end/bin < maxBins {
+			if bins := end / bin; bins < fewBins || (bin >= time.Second && bins < maxBins) {
 				return bin
 			}
 		}

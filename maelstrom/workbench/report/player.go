@@ -189,7 +189,8 @@ func (b *playerBuilder) finish(s Story, windows []windowData) (playerData, strin
 
 func playerNote(s Story, r *recording) string {
 	var notes []string
-	if from, to := r.span(); r.dropped+r.skipped > 0 {
+	if r.dropped+r.skipped > 0 {
+		from, to := r.span()
 		notes = append(notes, fmt.Sprintf(
 			"The run is too long for one page: the player shows %.3f s to %.3f s, and omits %d "+
 				"earlier and %d later lines of %s.",

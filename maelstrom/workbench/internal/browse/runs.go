@@ -77,7 +77,7 @@ func parseStamp(name string) (time.Time, bool) {
 func findRuns(store fs.FS, dir string, depth int) (runs []run) {
 	children, _ := fs.ReadDir(store, dir) // an unreadable run is still listed, and its result says why
 	r, isRun := asRun(store, dir, children)
-	if depth == maxDepth || isRun && depth > 0 {
+	if depth == maxDepth || (isRun && depth > 0) {
 		children = nil
 	}
 	for _, child := range children {

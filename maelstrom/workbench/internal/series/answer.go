@@ -46,7 +46,8 @@ func (s score) answer() report.Answer {
 		if s.advice != "" { // it follows all missed targets, because it may not be about the first
 			missed = append(missed, s.advice)
 		}
-		if missed = append(missed, "The results of the operations are correct."); r.Busy != "" {
+		missed = append(missed, "The results of the operations are correct.")
+		if r.Busy != "" {
 			missed = append(missed, "Note: "+r.Busy)
 		}
 	}

@@ -109,7 +109,8 @@ func (j Job) runCampaign(ctx context.Context, text io.Writer) (Grades, error) {
 		j.Request = j.WithStoredPlan(filepath.Join(last, store.FaultsFile))
 	}
 	stages[0].Answer = x.answer(summary, j.campaignCommand())
-	if out.Answer(stages[0].Answer); stages[0].Answer.Verdict == "" {
+	out.Answer(stages[0].Answer)
+	if stages[0].Answer.Verdict == "" {
 		return stages, &cli.ExitError{Code: exit.Crashed} // the summary has the errors
 	}
 	return stages, nil

@@ -147,7 +147,8 @@ func (x challengeRunner) runCourse(
 		g := gradeOfStage(s, checks, results, err)
 		found := extra.check(ctx, s, courseOptions(s, x.opts, x.given), &g)
 		g.addHints(s, results)
-		if g.Answer = x.stageAnswer(g, results); ctx.Err() != nil {
+		g.Answer = x.stageAnswer(g, results)
+		if ctx.Err() != nil {
 			// The test is stored, but not graded.
 			return all, x.stop(ctx, out, name, g.Answer.Report)
 		}

@@ -187,7 +187,8 @@ func gradeTest(r judge.Result) TestGrade {
 // the first test that is not valid, or else the last.
 func (stages Grades) WriteFailedSeeds(w io.Writer) {
 	for _, s := range stages {
-		if s.Passed && !s.failed() || len(s.Tests) == 0 {
+		hasFailed := !s.Passed || s.failed()
+		if !hasFailed || len(s.Tests) == 0 {
 			continue
 		}
 		t := s.Tests[len(s.Tests)-1]

@@ -185,7 +185,8 @@ func (x challengeRunner) try(ctx context.Context, c challenge, stdout io.Writer)
 			s.aborted = r
 			break
 		}
-		if s.results = append(s.results, r); !accepted(r) {
+		s.results = append(s.results, r)
+		if !accepted(r) {
 			break
 		}
 	}

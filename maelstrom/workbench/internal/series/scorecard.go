@@ -21,7 +21,10 @@ func gradedVerdict(r judge.Result) checker.Verdict {
 // which Maelstrom's analysis gives up.
 func accepted(r judge.Result) bool {
 	official := gradedVerdict(r)
-	return official == checker.Valid || official == checker.Unknown && r.Strict == checker.Valid
+	if official == checker.Unknown {
+		return r.Strict == checker.Valid
+	}
+	return official == checker.Valid
 }
 
 // score has the tests of a challenge, from which its grade follows.
