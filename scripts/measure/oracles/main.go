@@ -47,7 +47,8 @@ func run(histories, page string) error {
 	rows := row.FindAllString(string(out), -1)
 	slices.Sort(rows)
 	table := head + strings.Join(rows, "\n") + "\n"
-	if fmt.Print(table); page == "" {
+	fmt.Print(table)
+	if page == "" {
 		return nil
 	}
 	return pages.Rewrite(page, "### Counts of histories",

@@ -81,7 +81,8 @@ func (s *set) Apply(c command) (r result) {
 	case "issue":
 		r.Ticket = s.issue()
 	case "scale":
-		if s.Scale *= c.By; !strings.HasPrefix(s.version, "snapshot-") {
+		s.Scale *= c.By
+		if !strings.HasPrefix(s.version, "snapshot-") {
 			s.Scale = min(s.Scale, math.MaxFloat64) // JSON has no infinity
 		}
 	case "split":

@@ -96,7 +96,8 @@ func choose(bugs []bug, only, part, always string) ([]bug, error) {
 	}
 	var chosen []bug
 	for i, b := range bugs {
-		if only == b.name || only == "" && (i%n == k-1 || b.file == always) {
+		isInPart := i%n == k-1 || b.file == always
+		if only == b.name || (only == "" && isInPart) {
 			chosen = append(chosen, b)
 		}
 	}

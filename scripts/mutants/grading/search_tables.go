@@ -89,7 +89,8 @@ func noFindingsTable(rafts []searches) string {
 	for _, group := range byGroup(rafts) {
 		var valid, clusters int
 		for _, run := range group.runs {
-			if clusters += run.Clusters; run.Verdict == "valid" {
+			clusters += run.Clusters
+			if run.Verdict == "valid" {
 				valid++
 			}
 		}

@@ -165,7 +165,8 @@ func (s *suite) run(
 	cmd.Env = append(os.Environ(), variable, "TMPDIR="+temp, "GOMAXPROCS=1", "GOGC=400",
 		"RAPID_NOFAILFILE=true", "RAPID_SHRINKTIME=1ms")
 	start := time.Now()
-	if err := cmd.Run(); ctx.Err() != nil || cmd.ProcessState == nil {
+	err = cmd.Run()
+	if ctx.Err() != nil || cmd.ProcessState == nil {
 		return r, errors.Join(ctx.Err(), err)
 	}
 	state := cmd.ProcessState

@@ -52,7 +52,8 @@ func parseHabit(text string) (habit, error) {
 	if hasValue {
 		form += "=JSON"
 	}
-	if form != want || hasValue && !json.Valid(h.value) {
+	hasInvalidValue := hasValue && !json.Valid(h.value)
+	if form != want || hasInvalidValue {
 		return h, fmt.Errorf("habit %q must have the form %s%s", text, h.name, want)
 	}
 	return h, nil

@@ -44,7 +44,8 @@ func runPeer(file string) (int, error) {
 	go func() {
 		heap := []metrics.Sample{{Name: "/memory/classes/heap/objects:bytes"}}
 		for range time.Tick(10 * time.Millisecond) {
-			if metrics.Read(heap); heap[0].Value.Uint64() > peerMemory {
+			metrics.Read(heap)
+			if heap[0].Value.Uint64() > peerMemory {
 				os.Exit(exitCodes[checker.Unknown])
 			}
 		}

@@ -175,7 +175,8 @@ func (t tool) run(dir, command string) (int, error) {
 	defer output.Close()
 	cmd := exec.Command(t.path, strings.Fields(command)...)
 	cmd.Dir, cmd.Stdout, cmd.Stderr = dir, output, output
-	if err := cmd.Run(); cmd.ProcessState == nil {
+	err = cmd.Run()
+	if cmd.ProcessState == nil {
 		return 0, err
 	}
 	return cmd.ProcessState.ExitCode(), nil
