@@ -16,6 +16,7 @@ import (
 	"maelraft/maelstrom/workbench/internal/judge"
 	"maelraft/maelstrom/workbench/internal/options"
 	"maelraft/maelstrom/workbench/internal/series"
+	"maelraft/maelstrom/workbench/internal/store"
 	"maelraft/maelstrom/workbench/process"
 )
 
@@ -23,7 +24,7 @@ import (
 type (
 	Flags   = options.Flags
 	Request = options.Request
-	Result  = judge.Result
+	Result  = store.Result
 	machine = inprocess.Machine
 )
 

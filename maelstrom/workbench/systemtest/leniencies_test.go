@@ -12,6 +12,7 @@ import (
 	"maelraft/maelstrom/workbench"
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/internal/exit"
+	"maelraft/maelstrom/workbench/internal/judge"
 	"maelraft/maelstrom/workbench/internal/subject"
 	"maelraft/maelstrom/workbench/report"
 )
@@ -74,7 +75,7 @@ func TestLeniencyWithholdsOnlyTheOfficialVerdict(t *testing.T) {
 			t.Errorf("%s: the causes are %+v", name, r.Causes)
 		}
 		page, err := os.ReadFile(filepath.Join(r.Store, report.PageFile))
-		note := r.LeniencyNote()
+		note := judge.LeniencyNote(r.Causes)
 		if err != nil || !strings.Contains(html.UnescapeString(string(page)), note) {
 			t.Errorf("the page lacks %q: %v", note, err)
 		}

@@ -188,7 +188,7 @@ func (d *decisions) addAnswer(label string, a report.Answer) {
 
 func (d *decisions) addTest(t *testing.T, r Result) {
 	graded := judge.GradedVerdict(r.Official, r.Causes)
-	d.add("verdicts", r.Verdict, r.Official, r.Strict, graded, r.LeniencyNote())
+	d.add("verdicts", r.Verdict, r.Official, r.Strict, graded, judge.LeniencyNote(r.Causes))
 	d.addCauses("cause", r.Causes)
 	for _, f := range r.Findings {
 		d.addFinding("finding", f)

@@ -10,7 +10,6 @@ import (
 	"slices"
 	"strings"
 
-	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/checker/registers"
 	"maelraft/maelstrom/workbench/figures"
 	"maelraft/maelstrom/workbench/history"
@@ -19,7 +18,6 @@ import (
 	"maelraft/maelstrom/workbench/internal/options"
 	"maelraft/maelstrom/workbench/internal/resultfile"
 	"maelraft/maelstrom/workbench/internal/store"
-	"maelraft/maelstrom/workbench/internal/subject"
 	"maelraft/maelstrom/workbench/report"
 )
 
@@ -107,7 +105,8 @@ func (s Source) Check(ctx context.Context, opts Options) (Result, error) {
 	}
 	h, rules := in.history, conventionsOf(in.history)
 	r := Result{File: s.file, Tool: rules.tool}
-	if r.Quirks = opts.Quirks; s.run != nil && s.run.Quirks {
+	r.Quirks = opts.Quirks
+	if s.run != nil && s.run.Quirks {
 		r.Quirks = true
 		h.Remarks = append(h.Remarks,
 			"the test ran with --maelstrom-quirks: the official verdict counts")
@@ -125,7 +124,8 @@ func (s Source) Check(ctx context.Context, opts Options) (Result, error) {
 	r.Notes, r.Unserved, r.NullLists = h.Remarks, judge.CountUnserved(h), judge.CountNullLists(h)
 	r.Figures.Operations, r.Figures.ByFunction = figures.Count(h.Ops)
 	r.Conclude(r.Found)
-	if r.Explained = r.FirstFinding(); s.run != nil && !opts.Raft && !opts.hasOtherModels(h) {
+	r.Explained = r.FirstFinding()
+	if s.run != nil && !opts.Raft && !opts.hasOtherModels(h) {
 		r.Explained = s.run.explained(r.Explained)
 	}
 	if r.Explained.Name == registers.NotLinearizable && in.mayStartWithValue {
@@ -154,13 +154,6 @@ func (s *Source) judge(r *Result, in input, opts Options) (err error) {
 		r.Found = stored.Causes()
 	} else if r.Found, err = judgeJepsenRun(stored, s.jepsenDir, in.test); err != nil {
 		return err
-	}
-	if h.Incomplete != "" {
-		r.Found = judge.Merge(append(r.Found, report.Cause{
-			Subject:  subject.Of(subject.Test, "incomplete"),
-			Text:     "the history is incomplete: " + h.Incomplete,
-			Official: checker.Unknown, Strict: checker.Unknown,
-		})...)
 	}
 	return nil
 }
@@ -195,6 +188,6 @@ func mayLackItsEnd(h *history.History) bool {
 	has := func(phase history.Phase) bool {
 		return slices.ContainsFunc(h.Ops, func(o *history.Op) bool { return o.Phase == phase })
 	}
-	marksFinals := options.IsKeyless(h.Workload) || h.Workload == "kafka" && has(history.Load)
+	marksFinals := options.IsKeyless(h.Workload) || (h.Workload == "kafka" && has(history.Load))
 	return !h.Sealed && marksFinals && !has(history.Final)
 }

@@ -133,12 +133,15 @@ func judgeJepsenRun(s judge.Stored, dir string, t recordedTest) (_ report.Causes
 		}
 	}
 	causes := s.Causes()
+	// Jepsen judges an incomplete history like any other.
+	isIncomplete := func(c report.Cause) bool { return c.Subject == judge.Incomplete }
+	official := slices.DeleteFunc(slices.Clone(causes), isIncomplete).Verdict(true)
 	switch {
 	case hasNoResults:
 	case err != nil:
 		h.Remarks = append(h.Remarks, fmt.Sprintf("%s cannot be read: %v", jepsenResultsFile, err))
 	case int64(len(h.Ops)) < stored.Operations: // its verdict is that of another history
-	case stored.Verdict != causes.Verdict(true):
+	case stored.Verdict != official:
 		remark := fmt.Sprintf("the verdict in %s is %s", jepsenResultsFile, stored.Verdict)
 		parts := append([]string{remark}, stored.Reasons...)
 		h.Remarks = append(h.Remarks, strings.Join(parts, "; "))

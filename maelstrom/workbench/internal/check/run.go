@@ -14,7 +14,6 @@ import (
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/faults"
 	"maelraft/maelstrom/workbench/history"
-	"maelraft/maelstrom/workbench/internal/judge"
 	"maelraft/maelstrom/workbench/internal/raftcheck"
 	"maelraft/maelstrom/workbench/internal/raftmsg"
 	"maelraft/maelstrom/workbench/internal/resultfile"
@@ -74,7 +73,7 @@ func (r *storedRun) addMissedTargets(file string) error {
 	r.Official, r.Strict = checker.Worse(r.Official, verdict), checker.Worse(r.Strict, verdict)
 	r.Reasons = append(r.Reasons, missed...)
 	if r.Causes != nil {
-		r.Causes = append(r.Causes, judge.MissedCauses(missed, verdict)...)
+		r.Causes = append(r.Causes, resultfile.MissedCauses(missed, verdict)...)
 	}
 	return nil
 }

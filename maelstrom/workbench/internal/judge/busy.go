@@ -3,65 +3,18 @@ package judge
 import (
 	"cmp"
 	"fmt"
-	"slices"
 
 	"maelraft/maelstrom/workbench/checker"
-	"maelraft/maelstrom/workbench/checker/counters"
-	"maelraft/maelstrom/workbench/checker/logs"
-	"maelraft/maelstrom/workbench/checker/sets"
-	"maelraft/maelstrom/workbench/clock"
+	"maelraft/maelstrom/workbench/internal/observe"
 	"maelraft/maelstrom/workbench/internal/subject"
 	"maelraft/maelstrom/workbench/process"
-	"maelraft/maelstrom/workbench/workload/txn"
+	"maelraft/maelstrom/workbench/report"
 )
 
 // This file keeps the bench from blaming a node for a machine that is too busy. Some rules hold
-// only if the nodes had time to answer and to converge. If they had not, a breach of these rules is
-// downgraded: it makes the verdict unknown. Any other breach makes it invalid on any machine. Each
-// such rule belongs to a phase, and only starvation that affects this phase downgrades it. It
-// counts in full if the diagnosis finds a cause that slowness cannot produce (see Evidence.Judge).
-
-// lateAnomalies are those that a correct node also has if the final operations come too early.
-var lateAnomalies = []string{
-	checker.SilentNode, sets.Lost, counters.Lost, counters.WrongSum, counters.Disagree,
-	logs.Unseen, logs.LostCommit, txn.Disagree,
-}
-
-// Gauge measures the strain on the machine in each phase of a test, so that a short spell of
-// starvation is not lost in the average of a long test.
-type Gauge struct {
-	Measure func() func() clock.Strain // starts an interval
-	strain  func() clock.Strain        // describes the current phase; nil if there is none
-	phase   Phase                      // the current phase, or the last one
-	starved [phaseCount]string         // the starvation of each finished phase, or ""
-}
-
-// Phase is a part of a test that the gauge measures separately.
-type Phase int
-
-// The phases of a test.
-const (
-	Starting  Phase = iota // init and the set-up of the workload
-	Loading                // the load
-	Finishing              // healing, settling and the final operations
-	phaseCount
-)
-
-// Start ends the current phase and starts another. It discards the measurement of the start of the
-// nodes: many programs saturate the machine then, which explains nothing that they do later.
-func (g *Gauge) Start(p Phase) {
-	if g.phase != Starting {
-		g.Stop()
-	}
-	g.phase, g.strain = p, g.Measure()
-}
-
-// Stop ends the current phase, if there is one.
-func (g *Gauge) Stop() {
-	if g.strain != nil {
-		g.starved[g.phase], g.strain = g.strain().Starvation(), nil
-	}
-}
+// only if the nodes had time to answer and to converge, and their causes say so in their timing.
+// Only starvation that affects the phase of such a cause excuses it. It counts in full if the
+// diagnosis finds a reason that slowness cannot produce (see Evidence.Judge).
 
 // DefaultBusyAdvice tells the user how to relieve a machine that runs one test at a time.
 const DefaultBusyAdvice = "stop other programs, or use fewer nodes or a lower --rate"
@@ -77,7 +30,7 @@ const heavyTraffic, heavyTrafficPerClient = 20_000, 100
 
 // busyReason returns the reason for a verdict that is unknown because of starvation, or "".
 func (e *Evidence) busyReason() string {
-	starved := cmp.Or(e.Gauge.starved[:]...)
+	starved := e.Gauge.Starvation(observe.Starting, observe.Loading, observe.Finishing)
 	if starved == "" {
 		return ""
 	}
@@ -92,74 +45,59 @@ func (e *Evidence) busyReason() string {
 
 // StarvedIn reports whether starvation may have delayed the nodes in a phase. A starved load also
 // affects the end of the test, unless the nodes had time to settle.
-func (e *Evidence) StarvedIn(p Phase) bool {
+func (e *Evidence) StarvedIn(p observe.Phase) bool {
+	if e.Gauge.Starvation(p) != "" {
+		return true
+	}
 	settled := e.Finals != nil && e.Test.Load.Settle > 0
-	return e.Gauge.starved[p] != "" || p == Finishing && !settled && e.StarvedIn(Loading)
+	return p == observe.Finishing && !settled && e.StarvedIn(observe.Loading)
 }
 
-// isUntimed reports whether breaches of the rules of a phase that rest on timing are downgraded,
-// because the test was stopped or starved.
-func (e *Evidence) isUntimed(p Phase) bool {
-	return e.Stopped || e.StarvedIn(p) && !e.Test.AsMaelstrom && !e.slownessRuledOut
+// lackedTimeIn reports whether a phase was cut short or starved. See decide for mayBeSlow.
+func (e *Evidence) lackedTimeIn(p observe.Phase, mayBeSlow bool) bool {
+	starvationCounts := mayBeSlow && !e.Test.Rules.IgnoresStarvation
+	return e.Stopped || (starvationCounts && e.StarvedIn(p))
+}
+
+// lackedTimeFor reports whether a lack of time excuses a cause.
+func (e *Evidence) lackedTimeFor(c cause, mayBeSlow bool) bool {
+	if run := e.stored.Run; run != nil {
+		// A test that was aborted lacks the final phase that checkers expect.
+		wasLate := run.Excused && c.timing == convergence
+		return wasLate || run.WasAborted()
+	}
+	switch c.timing {
+	case loadInTime:
+		return e.lackedTimeIn(observe.Loading, mayBeSlow)
+	case endInTime:
+		return e.lackedTimeIn(observe.Finishing, mayBeSlow)
+	case convergence:
+		return e.lackedTimeIn(observe.Finishing, mayBeSlow) || e.Failure != nil
+	}
+	return false
 }
 
 // MayBeStarvation reports whether starvation may have caused the error that ended the test.
 func (e *Evidence) MayBeStarvation(err error) bool {
-	return process.MayBeSlow(err) && e.isUntimed(e.Gauge.phase)
+	return process.MayBeSlow(err) && e.lackedTimeIn(e.Gauge.Phase(), true)
 }
 
-// distrustTiming downgrades the anomalies that early final operations can cause, unless a safety
-// anomaly proves the nodes wrong. That of the strict check also counts for the official one, whose
-// names are coarser: its wrong-sum may be too low or too high. distrustTiming must be called before
-// any verdict is added to that of the checker.
-func (j *judgment) distrustTiming() {
-	late := hasOnlyLate(j.checked.Strict)
-	lateOfficially := late && hasOnlyLate(j.checked.Official)
-	for i, c := range j.causes {
-		j.causes[i].Official = j.downgrade(c.Official, lateOfficially)
-		j.causes[i].Strict = j.downgrade(c.Strict, late)
+// busyMachine returns busyReason as a further cause of the verdicts that the others leave unknown.
+// It comes first only if it has excused one of them: otherwise the verdict has a cause of its own.
+func (e *Evidence) busyMachine(others report.Causes, hasExcused bool) []cause {
+	reason := e.busyReason()
+	if reason == "" || others.Verdict(e.Test.Rules.Quirks) != checker.Unknown {
+		return nil
 	}
-}
-
-// hasOnlyLate reports whether a reading has no anomaly besides the lateAnomalies.
-func hasOnlyLate(r checker.Reading) bool {
-	isSafety := func(a checker.Anomaly) bool {
-		return !a.Undecided && !slices.Contains(lateAnomalies, a.Name)
+	c := forBoth(subject.Of(subject.Busy, ""), checker.Valid, reason)
+	if GradedVerdict(others.Verdict(true), others) == checker.Unknown {
+		c.Official = checker.Unknown
 	}
-	return r.Verdict != checker.Invalid || !slices.ContainsFunc(r.Anomalies, isSafety)
-}
-
-// downgrade returns the verdict that counts, given that of a rule that rests on timing.
-func (j *judgment) downgrade(v checker.Verdict, untimed bool) checker.Verdict {
-	if v != checker.Invalid || !untimed {
-		return v
+	if others.Verdict(false) == checker.Unknown {
+		c.Strict = checker.Unknown
 	}
-	j.downgraded = true
-	return checker.Unknown
-}
-
-// timed is downgrade for a rule of the load phase.
-func (j *judgment) timed(v checker.Verdict) checker.Verdict { return j.downgrade(v, j.untimed) }
-
-// failStrictUnless makes the strict verdict invalid for a rule that rests on timing.
-func (j *judgment) failStrictUnless(untimed bool, rule, why string) {
-	j.addStrict(testRule(rule), j.downgrade(checker.Invalid, untimed), why)
-}
-
-// blameBusy adds the reason from busyReason to a verdict that is unknown. It comes first only if it
-// has downgraded a breach: otherwise the verdict has a cause of its own.
-func (j *judgment) blameBusy(busy string, quirks bool) {
-	if busy == "" || j.causes.Verdict(quirks) != checker.Unknown {
-		return
+	if hasExcused {
+		c.rank = rankBusy
 	}
-	others, about := len(j.causes), subject.Of(subject.Busy, "")
-	if j.official() == checker.Unknown {
-		j.addOfficial(about, checker.Unknown, busy)
-	}
-	if j.strict() == checker.Unknown {
-		j.addStrict(about, checker.Unknown, busy)
-	}
-	if j.downgraded {
-		j.lead(others)
-	}
+	return []cause{c}
 }

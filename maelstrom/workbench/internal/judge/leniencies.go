@@ -9,45 +9,49 @@ import (
 	"maelraft/maelstrom/workbench/report"
 )
 
-// judgeLeniencies withholds the official verdict "valid" from a strict test that has spared the
-// nodes something for which Maelstrom may fail them.
-func (e *Evidence) judgeLeniencies(j *judgment, h *history.History) {
+// leniencies withholds the official verdict "valid" from a strict test that has spared the nodes
+// something for which Maelstrom may fail them.
+func leniencies(e *Evidence) (all []cause) {
 	if e.Test.Rules.Quirks {
-		return
+		return nil
 	}
 	if e.AllMessages.HeldUntilInit > 0 {
-		j.addLeniency("held-message",
-			"a peer's message was held until init_ok", "Maelstrom delivers it at once")
+		all = append(all, leniency("held-message",
+			"a peer's message was held until init_ok", "Maelstrom delivers it at once"))
 	}
 	timedOut := func(o *history.Op) bool { return o.Code == history.Timeout }
-	closesClient := !e.Test.Load.Reusable && slices.ContainsFunc(h.Ops, timedOut)
+	closesClient := !e.Test.Load.Reusable && slices.ContainsFunc(e.History.Ops, timedOut)
 	if closesClient && e.AllMessages.LateReplies > 0 {
-		j.addLeniency("late-reply", "a reply after the timeout was tolerated",
-			"Maelstrom silences a node that replies to a closed client")
+		all = append(all, leniency("late-reply", "a reply after the timeout was tolerated",
+			"Maelstrom silences a node that replies to a closed client"))
 	}
-	if e.Test.Load.Ends && hasServedRetry(InPhase(h.Ops, history.Final)) {
-		j.addLeniency("retried-final", "a final operation was retried", "Maelstrom tries it once")
+	if e.Test.Load.Ends && hasServedRetry(InPhase(e.History.Ops, history.Final)) {
+		all = append(all, leniency("retried-final",
+			"a final operation was retried", "Maelstrom tries it once"))
 	}
 	if e.AllMessages.Services["lww-kv"].Requests > 0 {
-		j.addLeniency("merged-replicas",
-			"the replicas of lww-kv were merged", "Maelstrom's never are")
+		all = append(all, leniency("merged-replicas",
+			"the replicas of lww-kv were merged", "Maelstrom's never are"))
 	}
+	return all
 }
 
-// addLeniency records what the bench has spared the nodes, and what Maelstrom does instead. spared
-// must be short enough for a note in one row.
-func (j *judgment) addLeniency(name, spared, instead string) {
-	j.addOfficial(subject.Subject{Kind: subject.Leniency, Name: name, Gist: spared},
-		checker.Unknown,
+// leniency says what the bench has spared the nodes, and what Maelstrom does instead. spared must
+// be short enough for a note in one row.
+func leniency(name, spared, instead string) cause {
+	about := subject.Subject{Kind: subject.Leniency, Name: name, Gist: spared}
+	c := forOfficial(about, checker.Unknown,
 		spared+", whereas "+instead+"; 'maelraft maelstrom test' has no such leniency")
+	c.rank = rankLeniency
+	return c
 }
 
 func isLeniency(c report.Cause) bool { return subjectOf(c).Kind == subject.Leniency }
 
-// LeniencyNote describes the first leniency of a test, or returns "".
-func (r Result) LeniencyNote() string {
-	if i := slices.IndexFunc(r.Causes, isLeniency); i >= 0 {
-		return subjectOf(r.Causes[i]).LeniencyNote()
+// LeniencyNote describes the first leniency among some causes, or returns "".
+func LeniencyNote(causes report.Causes) string {
+	if i := slices.IndexFunc(causes, isLeniency); i >= 0 {
+		return subjectOf(causes[i]).LeniencyNote()
 	}
 	return ""
 }

@@ -41,7 +41,7 @@ func withoutNullLists(all report.Causes, h *history.History) report.Causes {
 		quotesReply := func(o *history.Op) bool {
 			return o.NullReply != nil && strings.Contains(c.Text, o.NullReply.Text)
 		}
-		return len(nulls) > 0 && subjectOf(c).Name == checker.MalformedReply ||
-			slices.ContainsFunc(nulls, quotesReply)
+		countsThem := len(nulls) > 0 && subjectOf(c).Name == checker.MalformedReply
+		return countsThem || slices.ContainsFunc(nulls, quotesReply)
 	})
 }

@@ -1,6 +1,7 @@
 package judge
 
 import (
+	"slices"
 	"strings"
 
 	"maelraft/maelstrom/workbench/checker"
@@ -15,45 +16,50 @@ import (
 func Played(
 	r *report.Result, run diagnosis.Run, checked virtual.Result, postponed, inconclusive []string,
 ) {
-	j := judgment{checked: checked.Checked}
 	raft := checked.Raft
 	raft.Counts = true
+	var all []cause
 	if len(raft.Findings) > 0 {
-		j.addRaft(raft, postponed)
+		all = raftCauses(raft, postponed)
 	}
-	if j.checked.Strict.Verdict == checker.Invalid {
-		j.addChecked(run.History)
+	if checked.Checked.Strict.Verdict == checker.Invalid {
+		e := &Evidence{History: run.History, checked: checked.Checked}
+		all = slices.Concat(all, strictAnomalies(e), officialAnomalies(e))
 	}
 	for _, f := range checked.Findings {
-		j.addVirtual(f)
+		all = append(all, virtualCauses(f)...)
 	}
 	for _, why := range inconclusive {
-		j.add(testRule("inconclusive"), checker.Unknown, why)
+		all = append(all, forBoth(testRule("inconclusive"), checker.Unknown, why))
 	}
-	r.Checked, r.Raft = j.checked, &raft.Raft
-	r.Conclude(j.causes)
+	r.Checked = checked.Checked
+	r.Raft = &raft.Raft
+	r.Conclude(reported(merge(all)))
 	diagnosis.Explain(r, run)
 	for _, own := range checked.Findings {
 		about, ok := virtualSubject(own)
 		for i := range r.Findings {
 			if f := &r.Findings[i]; ok && f.Subject.Is(about) {
-				f.Name, f.Evidence, f.Advice = own.Rule, own.Proof, own.Advice
+				f.Name = own.Rule
+				f.Evidence = own.Proof
+				f.Advice = own.Advice
 			}
 		}
 	}
 }
 
-// addVirtual records a crash, or a finding that only virtual time has.
-func (j *judgment) addVirtual(f virtual.Finding) {
+// virtualCauses returns the cause for a crash, or for a finding that only virtual time has.
+func virtualCauses(f virtual.Finding) []cause {
 	if f.Rule == virtual.RuleCrash {
-		j.record(report.Cause{
-			Text:     strings.Join(append([]string{f.Text}, f.Proof...), "\n"),
-			Official: checker.Invalid, Strict: checker.Invalid, Crash: true,
-			Subject: subject.Of(subject.Failure, ""),
-		})
-	} else if about, ok := virtualSubject(f); ok {
-		j.add(about, checker.Invalid, f.Text)
+		text := strings.Join(append([]string{f.Text}, f.Proof...), "\n")
+		c := forBoth(subject.Of(subject.Failure, ""), checker.Invalid, text)
+		c.Crash = true
+		return []cause{c}
 	}
+	if about, ok := virtualSubject(f); ok {
+		return []cause{forBoth(about, checker.Invalid, f.Text)}
+	}
+	return nil
 }
 
 // virtualSubject returns the subject of a finding that only virtual time has, and that brings its

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"maelraft/maelstrom/transport"
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/internal/course"
 	"maelraft/maelstrom/workbench/internal/raftcheck"
@@ -20,8 +21,8 @@ const twoLeaders = `{"id":1,"src":"n0","dest":"n2","sent_ns":1,"body":{"type":"a
 
 // withJournal returns the evidence of a test of three nodes that has stored a journal.
 func withJournal(t *testing.T, journal string) *Evidence {
-	e := &Evidence{Dir: t.TempDir()}
-	e.Test.Nodes.Names, e.Test.Output.MessagesLimit = []string{"n0", "n1", "n2"}, 1
+	e := evidenceOf("read")
+	e.Dir, e.Test.Output.MessagesLimit = t.TempDir(), 1
 	path := filepath.Join(e.Dir, network.MessagesFile)
 	if err := os.WriteFile(path, []byte(journal), 0o600); err != nil {
 		t.Fatal(err)
@@ -41,12 +42,13 @@ func TestRaftFindingsCountOnlyWithTheFlag(t *testing.T) {
 		{twoLeaders, true, 1, checker.Invalid},
 		{oneLeader, true, 0, checker.Unknown}, // most rules cannot be checked
 	} {
-		e, j := withJournal(t, c.journal), judgment{}
+		e := withJournal(t, c.journal)
 		e.Test.Rules.Raft = c.raft
-		r := e.checkRaft(&j, network.Stats{ServersByType: map[string]int{"append_entries": 2}})
-		wrongVerdict := j.strict() != c.want || j.official() != c.want
-		if len(r.Findings) != c.findings || r.Counts != c.raft || wrongVerdict {
-			t.Errorf("%+v: got %+v, %+v", c, r, j)
+		e.Facts.Net.ServersByType = map[string]int{"append_entries": 2}
+		r := judged(e)
+		wrongVerdict := r.Strict != c.want || r.Official != c.want
+		if len(r.Raft.Findings) != c.findings || r.Raft.Counts != c.raft || wrongVerdict {
+			t.Errorf("%+v: got %+v", c, r)
 		}
 	}
 }
@@ -58,7 +60,8 @@ func TestRaftIsFoundByItsFields(t *testing.T) {
 	} {
 		journal := strings.ReplaceAll(twoLeaders, `"append_entries","term":1`, `"sync",`+fields)
 		e := withJournal(t, journal)
-		r := e.checkRaft(&judgment{}, network.Stats{ServersByType: map[string]int{"sync": 2}})
+		e.Facts.Net.ServersByType = map[string]int{"sync": 2}
+		r := judged(e).Raft
 		if (r != nil) != want {
 			t.Errorf("%s: got %+v", fields, r)
 		}
@@ -70,8 +73,7 @@ func TestRaftNamesReachTheCheck(t *testing.T) {
 	journal := strings.ReplaceAll(twoLeaders, `"append_entries","term"`, `"push","epoch"`)
 	e := withJournal(t, journal)
 	e.Test.Nodes.RaftNames = names
-	if r := e.checkRaft(&judgment{}, network.Stats{}); r == nil || len(r.Findings) != 1 ||
-		r.Names != names {
+	if r := judged(e).Raft; r == nil || len(r.Findings) != 1 || r.Names != names {
 		t.Errorf("got %+v", r)
 	}
 }
@@ -81,10 +83,53 @@ func TestPostponedRuleLeavesVerdictValid(t *testing.T) {
 		Messages: 1, Rules: []report.RaftRule{{Name: "election-restriction", Violations: 1}},
 	}}
 	for name, wantReasons := range map[string]int{"raft-replication": 0, "raft-safety": 1} {
-		var j judgment
-		j.addRaft(found, course.Find(name)[0].Postponed())
-		if len(j.causes.Reasons(false)) != wantReasons {
-			t.Errorf("%s: the reasons are %q", name, j.causes.Reasons(false))
+		if got := raftCauses(found, course.Find(name)[0].Postponed()); len(got) != wantReasons {
+			t.Errorf("%s: the causes are %+v", name, got)
+		}
+	}
+}
+
+func TestJournalThatLacksMessagesProvesNoMissingRaft(t *testing.T) {
+	found := raftcheck.Result{Inconclusive: []string{"the journal is cut"}}
+	found.Note = "it is cut"
+	if got := describe(reported(raftCauses(found, nil))); got != "raft unknown/unknown" {
+		t.Errorf("got %q", got)
+	}
+}
+
+func TestBrokenRaft(t *testing.T) {
+	counts := func(journal string, edits ...edit) *Evidence {
+		e := withJournal(t, journal)
+		e.Test.Rules.Raft = true
+		for _, edit := range edits {
+			edit(e)
+		}
+		return e
+	}
+	_, oneLeader, _ := strings.Cut(twoLeaders, "\n")
+	oneLeader = strings.Replace(oneLeader, "2 messages", "1 messages", 1)
+	noJournal := func(e *Evidence) { e.Dir, e.Test.Output.MessagesLimit = t.TempDir(), 0 }
+	postponing := func(e *Evidence) { e.Test.Caller.Postponed = []string{"commit-by-majority"} }
+	checkRule(t, brokenRaft, map[string]ruleCase{
+		"a broken rule":    {counts(twoLeaders), "one-leader-per-term invalid/invalid"},
+		"no Raft":          {counts(`{"note":"0 messages"}` + "\n"), "raft invalid/invalid"},
+		"no journal":       {counts("", noJournal), "raft unknown/unknown"},
+		"a stage's duties": {counts(oneLeader, postponing), ""},
+	})
+}
+
+func TestNodesWithoutMessagesHaveNoRaftResult(t *testing.T) {
+	for name, edit := range map[string]edit{
+		"no journal": func(e *Evidence) { e.Dir = t.TempDir() },
+		"none kept":  func(e *Evidence) { e.Test.Output.MessagesLimit = 0 },
+		"a cluster":  func(e *Evidence) { e.Test.Nodes.Cluster = []*transport.Remote{{}} },
+		"no Raft":    func(e *Evidence) { e.Test.Nodes.RaftNames = "" },
+	} {
+		e := withJournal(t, twoLeaders)
+		e.Test.Nodes.RaftNames = "epoch=term"
+		edit(e)
+		if r := judged(e); r.Raft != nil || r.Verdict != checker.Valid {
+			t.Errorf("%s: got %+v", name, r)
 		}
 	}
 }

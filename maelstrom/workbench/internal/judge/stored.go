@@ -1,13 +1,13 @@
 package judge
 
 import (
-	"slices"
 	"strings"
 
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/history"
 	"maelraft/maelstrom/workbench/internal/raftcheck"
 	"maelraft/maelstrom/workbench/internal/resultfile"
+	"maelraft/maelstrom/workbench/internal/spec"
 	"maelraft/maelstrom/workbench/internal/subject"
 	"maelraft/maelstrom/workbench/report"
 )
@@ -32,117 +32,53 @@ type Stored struct {
 
 // Causes returns the causes of the history's verdicts.
 func (s Stored) Causes() report.Causes {
-	j, h := judgment{checked: s.Checked}, s.History
-	j.addChecked(h)
-	if s.Run != nil && s.Run.Excused {
-		j.distrustTiming()
+	e := &Evidence{History: s.History, checked: s.Checked, raft: s.Raft, isFile: true, stored: s}
+	e.Test.Rules = spec.Rules{LeastOK: s.LeastOK, CountsFinals: true}
+	if s.Run == nil && !s.History.Foreign { // a run has recorded its violations
+		e.noteMalformed()
 	}
-	if s.Raft != nil {
-		j.addRaft(*s.Raft, nil)
-	}
-	if s.Run != nil {
-		j.addStoredRun(storedRun{s.Run}, h, s.OtherModels)
-	} else if !h.Foreign || len(h.Ops) == 0 && len(h.Notes) == 0 {
-		j.addHistoryRules(h)
-	}
-	if s.MayLackItsEnd {
-		j.excuseFailures() // the success may be in the missing part
-	}
-	if s.LeastOK > 0 {
-		j.checkAvailability(h.Ops, s.LeastOK)
-	}
-	if first := len(j.causes); s.Crash != "" {
-		j.add(subject.Of(subject.Failure, ""), checker.Unknown, "the test did not finish: "+s.Crash)
-		j.lead(first)
-	}
-	return j.causes
+	causes, _ := e.decide(e.applyRules(), true)
+	return causes
 }
 
-// storedRun is Stored.Run.
-type storedRun struct{ *resultfile.Run }
-
-// MissedCauses returns the causes for the targets that a challenge has missed.
-func MissedCauses(missed []string, verdict checker.Verdict) report.Causes {
-	all := report.CausesOf(missed, verdict, verdict)
-	for i := range all {
-		all[i].Subject = testRule("challenge")
+// crashedJepsenRun reports a run of Jepsen that did not finish.
+func crashedJepsenRun(e *Evidence) []cause {
+	if e.stored.Crash == "" {
+		return nil
 	}
-	return all
+	text := "the test did not finish: " + e.stored.Crash
+	c := forBoth(subject.Of(subject.Failure, ""), checker.Unknown, text)
+	c.rank = rankCrash
+	return []cause{c}
 }
 
-// aborted reports whether the test ended without any verdict, as it does when a node crashes.
-func (r storedRun) aborted() bool {
-	return r.Strict == checker.Unknown && r.Official == checker.Unknown &&
-		r.Checked.Strict.Verdict == checker.Unknown && r.Checked.Official.Verdict == checker.Unknown
+// Incomplete is the subject of the cause for a history that is cut off.
+var Incomplete = testRule("incomplete")
+
+func incompleteHistory(e *Evidence) []cause {
+	if e.History.Incomplete == "" {
+		return nil
+	}
+	text := "the history is incomplete: " + e.History.Incomplete
+	return []cause{forBoth(Incomplete, checker.Unknown, text)}
 }
 
-// countsAnomalies reports whether a cause is the count of an anomaly that the checker has found.
-func (r storedRun) countsAnomalies(c report.Cause) bool {
-	about := subjectOf(c)
-	return about.Count > 0 && (r.Checked.Official.Counts[about.Name] == about.Count ||
-		r.Checked.Strict.Counts[about.Name] == about.Count)
-}
-
-// hasOtherCause reports whether the run has a cause besides the anomalies.
-func (r storedRun) hasOtherCause() bool {
-	all := r.Causes
-	if all == nil {
-		all = report.CausesOf(r.Reasons, r.Official, r.Strict)
+// recordedCauses takes over the causes of a stored run. They come first if they say why the test
+// did not judge this history as the checker does.
+func recordedCauses(e *Evidence) (all []cause) {
+	run := e.stored.Run
+	if run == nil {
+		return nil
 	}
-	return slices.ContainsFunc(all, func(c report.Cause) bool { return !r.countsAnomalies(c) })
-}
-
-// causes returns the causes of the stored verdicts. With otherModels, it omits the checker's.
-func (r storedRun) causes(otherModels bool) report.Causes {
-	if r.Causes.Verdict(true) == r.Official && r.Causes.Verdict(false) == r.Strict {
-		return slices.DeleteFunc(slices.Clone(r.Causes), func(c report.Cause) bool {
-			return otherModels && c.Checker
-		})
+	position := rankOrdinary
+	if run.WasAborted() || run.WasDenied() || run.Excused {
+		position = rankEnding
 	}
-	all := report.CausesOf(r.Reasons, r.Official, r.Strict)
-	switch {
-	case otherModels:
-		return slices.DeleteFunc(all, r.countsAnomalies)
-	case len(all) == 0:
-		return report.Causes{{
-			Subject: testRule("stored-verdict"), Official: r.Official, Strict: r.Strict,
-			Text: resultfile.Name + " has this verdict without a reason; repeat the test",
-		}}
-	}
-	return all
-}
-
-// addStoredRun merges the verdicts of the test into those of the checker. With otherModels, the
-// checker was asked a different question than in the test, so a test that failed for anomalies
-// alone does not count.
-func (j *judgment) addStoredRun(run storedRun, h *history.History, otherModels bool) {
-	aborted := run.aborted() && run.hasOtherCause()
-	if aborted {
-		// The test did not judge this history. It lacks the final phase that checkers expect.
-		for i, c := range j.causes {
-			j.causes[i].Official = j.downgrade(c.Official, true)
-			j.causes[i].Strict = j.downgrade(c.Strict, true)
-		}
-	}
-	denied := slices.ContainsFunc(run.Causes, isDenial)
-	if denied {
-		j.excuseFailures()
-	}
-	others := len(j.causes)
-	for _, c := range withoutNullLists(run.causes(otherModels), h) {
+	for _, c := range withoutNullLists(run.RecordedCauses(e.stored.OtherModels), e.History) {
 		if first, _, more := strings.Cut(c.Text, "\n"); more { // a crash quotes the node's log
 			c.Text = first + " (" + resultfile.Name + " has the details)"
 		}
-		// The check may have found the cause again, in other words than the test.
-		isAlike := func(found report.Cause) bool {
-			sameVerdicts := found.Official == c.Official && found.Strict == c.Strict
-			return sameVerdicts && found.Subject == c.Subject
-		}
-		if !slices.ContainsFunc(j.causes[:others], isAlike) {
-			j.record(c)
-		}
+		all = append(all, cause{Cause: c, rank: position, isRecorded: true})
 	}
-	if aborted || denied || run.Excused {
-		j.lead(others)
-	}
+	return all
 }

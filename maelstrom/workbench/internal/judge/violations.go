@@ -1,97 +1,23 @@
 package judge
 
 import (
-	"cmp"
 	"encoding/json"
 	"slices"
 	"strings"
-	"sync"
 
+	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/history"
+	"maelraft/maelstrom/workbench/internal/subject"
 	"maelraft/maelstrom/workbench/internal/wording"
 	"maelraft/maelstrom/workbench/protocol"
-	"maelraft/maelstrom/workbench/report"
 )
-
-// maxViolations is how many violations of each rule are kept. The limit is per rule, so that a
-// frequent violation cannot hide a rare one.
-const maxViolations = 5
-
-// protocolRule identifies a rule of the protocol. The bench has a fixed number of them.
-type protocolRule struct {
-	asks string
-	mild bool
-	null bool // it was read as empty
-}
-
-func ruleOf(v *protocol.Violation, op *history.Op) protocolRule {
-	rule := protocolRule{asks: v.Asks, mild: v.Mild}
-	if op != nil {
-		rule.asks, rule.null = wording.RuleOf(v.Why), op.NullReply != nil
-	}
-	return rule
-}
-
-// ViolationLog counts violations and keeps the first of each rule. It is safe for concurrent use.
-type ViolationLog struct {
-	mu     sync.Mutex
-	kept   []*protocol.Violation
-	ops    map[*protocol.Violation]*history.Op // of those kept that are about a reply to a client
-	byRule map[protocolRule]int
-	count  int
-}
-
-// Add records a violation, and reports whether it is the first of its rule.
-func (l *ViolationLog) Add(v *protocol.Violation) (first bool) { return l.addFor(nil, v) }
-
-// addFor is Add for a violation in a reply to op, which may be nil.
-func (l *ViolationLog) addFor(op *history.Op, v *protocol.Violation) (first bool) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.byRule == nil {
-		l.byRule, l.ops = map[protocolRule]int{}, map[*protocol.Violation]*history.Op{}
-	}
-	rule := ruleOf(v, op)
-	l.count++
-	if l.byRule[rule]++; l.byRule[rule] <= maxViolations {
-		l.kept, l.ops[v] = append(l.kept, v), op
-	}
-	return l.byRule[rule] == 1
-}
-
-// opOf returns the operation whose reply is the violation, or nil.
-func (l *ViolationLog) opOf(v *protocol.Violation) *history.Op {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.ops[v]
-}
-
-// all returns the violations that were kept, earliest first, and the number of all violations.
-func (l *ViolationLog) all() ([]*protocol.Violation, int) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	byTime := func(a, b *protocol.Violation) int { return cmp.Compare(a.At, b.At) }
-	return slices.SortedStableFunc(slices.Values(l.kept), byTime), l.count
-}
-
-// firstOfEachRule returns the first violation of each rule.
-func (l *ViolationLog) firstOfEachRule(all []*protocol.Violation) (first []*protocol.Violation) {
-	seen := map[protocolRule]bool{}
-	for _, v := range all {
-		if rule := ruleOf(v, l.opOf(v)); !seen[rule] {
-			seen[rule] = true
-			first = append(first, v)
-		}
-	}
-	return first
-}
 
 // noteMalformed records each malformed reply as a protocol violation.
 func (e *Evidence) noteMalformed() {
 	for _, o := range e.History.Ops {
 		if text, found := o.Violation(); found {
 			v := &protocol.Violation{Node: o.Node, Why: text, At: o.Returned.Time}
-			e.Violations.addFor(o, v)
+			e.Violations.AddFor(o, v)
 		}
 	}
 }
@@ -102,15 +28,46 @@ func (e *Evidence) Violated() bool {
 		_, found := o.Violation()
 		return found
 	}
-	_, count := e.Violations.all()
-	return !e.Test.Rules.Quirks && (count > 0 || slices.ContainsFunc(e.History.Ops, hasViolation))
+	violated := e.Violations.Total() > 0 || slices.ContainsFunc(e.History.Ops, hasViolation)
+	return violated && !e.Test.Rules.Quirks
 }
 
-// departsFromMaelstrom reports whether the strict rules have changed the course of the test, so
-// that it cannot show that Maelstrom would accept the nodes. They have if a violation ended the
-// test, or if the bench rejected a line: Maelstrom accepts such a line or silences the node.
-func (e *Evidence) departsFromMaelstrom(violations []*protocol.Violation) bool {
-	return !e.Test.Rules.Quirks && (e.Aborted || slices.ContainsFunc(violations, isRejected))
+// violations reports the first violation of each rule of the protocol. They may explain the other
+// causes if the bench has rejected a line, a node was mute, or an error has ended the test.
+func violations(e *Evidence) (all []cause) {
+	position := rankOrdinary
+	if e.hasRejectedLine() || e.isMuteAViolation() || e.Failure != nil {
+		position = rankEnding
+	}
+	for _, v := range e.Violations.FirstOfEachRule() {
+		c := forStrict(subject.OfViolation(v), checker.Invalid, v.Error())
+		c.Op = e.Violations.OpOf(v)
+		c.Blocking = isRejected(v) && !e.isSurplus(v) && (c.Op == nil || e.isBlockedBy(c.Op))
+		c.rank = position
+		all = append(all, c)
+	}
+	return all
+}
+
+// changedCourse reports a test that cannot show that Maelstrom would accept the nodes.
+func changedCourse(e *Evidence) []cause {
+	if !e.departsFromMaelstrom() {
+		return nil
+	}
+	return []cause{forOfficial(testRule("changed-course"), checker.Unknown,
+		"the strict rules changed the course of the test; "+
+			"add --maelstrom-quirks to get Maelstrom's verdict")}
+}
+
+// departsFromMaelstrom reports whether the strict rules have changed the course of a live test.
+// They have if a violation ended the test, or if the bench rejected a line: Maelstrom accepts such
+// a line or silences the node.
+func (e *Evidence) departsFromMaelstrom() bool {
+	return !e.isFile && !e.Test.Rules.Quirks && (e.Aborted || e.hasRejectedLine())
+}
+
+func (e *Evidence) hasRejectedLine() bool {
+	return slices.ContainsFunc(e.Violations.Kept(), isRejected)
 }
 
 // isRejected reports whether the bench has discarded the line that broke the protocol.
@@ -118,10 +75,29 @@ func isRejected(v *protocol.Violation) bool { return !v.Mild }
 
 // isSurplus reports whether a skipped line went to a client although no client lacked a reply. It
 // then explains no other finding. With quirks, it has silenced its node.
-func isSurplus(v *protocol.Violation, r *report.Result) bool {
+func (e *Evidence) isSurplus(v *protocol.Violation) bool {
 	var m struct{ Dest string }
-	if r.Quirks || r.Unserved.Count > 0 || json.Unmarshal([]byte(v.Line), &m) != nil {
+	if e.Test.Rules.Quirks || json.Unmarshal([]byte(v.Line), &m) != nil {
 		return false
 	}
-	return strings.TrimRight(m.Dest, "0123456789") == "c"
+	return strings.TrimRight(m.Dest, "0123456789") == "c" && CountUnserved(e.History).Count == 0
+}
+
+// isBlockedBy reports whether malformed replies like that to op can explain why Maelstrom rejects
+// a history: no such operation succeeded, or a final one failed and results are only missing.
+func (e *Evidence) isBlockedBy(op *history.Op) bool {
+	if op.Code != history.Malformed {
+		return false
+	}
+	succeeded := func(o *history.Op) bool {
+		return o.Outcome == history.OK && o.Entry().F == op.Entry().F
+	}
+	if !slices.ContainsFunc(e.History.Ops, succeeded) {
+		return true
+	}
+	failedAlike := func(o *history.Op) bool {
+		return o.Code == history.Malformed && wording.RuleOf(o.Text) == wording.RuleOf(op.Text)
+	}
+	failedFinal := slices.ContainsFunc(InPhase(e.History.Ops, history.Final), failedAlike)
+	return failedFinal && !hasSafetyAnomaly(e.checked.Official)
 }

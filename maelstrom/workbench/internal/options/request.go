@@ -23,8 +23,9 @@ type Request struct {
 // Additions is all that a command, a series of tests or the Maelstrom mode adds to the flags of one
 // test. The zero value adds nothing.
 type Additions struct {
-	// Caller and AsMaelstrom become part of the description as they are.
+	// Caller becomes part of the description as it is.
 	spec.Caller
+	// AsMaelstrom selects the official tool's launcher, phases, rules, output and store.
 	AsMaelstrom bool
 	// Purpose says what the test is for, one topic per line, before its other conditions.
 	Purpose []string

@@ -43,7 +43,7 @@ func (o Request) describe(cluster []*transport.Remote) spec.Test {
 	leastOK, _ := ParseAvailability(o.Availability) // validated
 	load, watch := o.describeLoad(cluster), o.wantsLeader(cluster)
 	t := spec.Test{
-		Seed: o.Seed, Load: load, Caller: o.Added.Caller, AsMaelstrom: o.Added.AsMaelstrom,
+		Seed: o.Seed, Load: load, Caller: o.Added.Caller,
 		Nodes: spec.Nodes{
 			Names: o.nodeNames(), Bin: o.Bin, Args: o.NodeArgs, Cluster: cluster,
 			DataFlag: o.DataFlag, RunFlag: o.RunFlag, HasDirectories: o.hasDirectories(),
@@ -68,6 +68,14 @@ func (o Request) describe(cluster []*transport.Remote) spec.Test {
 			Options: o.returned, PlanCommand: o.planCommand,
 			Command: func(planCopy string) string { return o.WithStoredPlan(planCopy).Command() },
 		},
+	}
+	if o.Added.AsMaelstrom {
+		t.Nodes.MaelstromLauncher = true
+		t.Load.MaelstromPhases = true
+		t.Rules.CountsFinals = true
+		t.Rules.AcceptsEmpty = true
+		t.Rules.IgnoresStarvation = true
+		t.Output.AsMaelstrom = true
 	}
 	t.Output.Header, t.Output.BriefHeader = o.headers(t)
 	return t
@@ -94,5 +102,5 @@ func (o Request) needsLeader() bool {
 func (o Request) aimsAtLeader() bool {
 	drawn := o.drawnFaults()
 	drawsLeader := slices.Contains(drawn, faults.Kill) || slices.Contains(drawn, faults.Pause)
-	return o.needsLeader() || drawsLeader && !o.MaelstromQuirks
+	return o.needsLeader() || (drawsLeader && !o.MaelstromQuirks)
 }

@@ -143,11 +143,11 @@ func (r *Run) finding() *virtual.Finding {
 
 // Judge returns the result of the run. A postponed rule does not count, and each reason in
 // inconclusive makes the verdict unknown.
-func (r *Run) Judge(seed uint64, postponed, inconclusive []string) judge.Result {
+func (r *Run) Judge(seed uint64, postponed, inconclusive []string) store.Result {
 	result := report.Result{Workload: options.LinKV, Seed: seed, Figures: r.facts().Measure()}
 	judge.Played(&result, r.evidence(), r.checked, postponed, inconclusive)
 	r.adviseOnRetries(result.Findings)
-	return judge.Result{Result: result}
+	return store.Result{Result: result}
 }
 
 // evidence returns what the diagnosis gets to see.
@@ -160,7 +160,7 @@ func (r *Run) evidence() diagnosis.Run {
 }
 
 // Advice returns the advice of a result for the finding that ends the story, or "".
-func (r *Run) Advice(result judge.Result) string {
+func (r *Run) Advice(result store.Result) string {
 	told := r.finding()
 	for _, f := range result.Findings {
 		if told != nil && f.Subject.Name == told.Rule {
@@ -195,7 +195,7 @@ func (r *Run) facts() *figures.Facts {
 // Store writes the run into a new directory under root, and completes its result. origin says
 // where the schedule comes from. It warns on stderr of whatever it cannot write, and returns
 // an error if the run cannot be played again.
-func (r *Run) Store(root string, result *judge.Result, origin string) error {
+func (r *Run) Store(root string, result *store.Result, origin string) error {
 	dir, err := store.Create(root, options.LinKV)
 	if err == nil {
 		err = os.WriteFile(dir.File(ScheduleFile), r.schedule.Encode(), 0o644)

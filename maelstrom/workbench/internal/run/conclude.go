@@ -2,24 +2,20 @@ package run
 
 import (
 	"context"
-	"slices"
 
 	"maelraft/maelstrom/internal/base/printable"
 	"maelraft/maelstrom/workbench/checker"
-	"maelraft/maelstrom/workbench/checker/isolation"
 	"maelraft/maelstrom/workbench/clock"
 	"maelraft/maelstrom/workbench/faults"
 	"maelraft/maelstrom/workbench/figures"
 	"maelraft/maelstrom/workbench/history"
-	"maelraft/maelstrom/workbench/internal/jepsenstore"
 	"maelraft/maelstrom/workbench/internal/judge"
 	"maelraft/maelstrom/workbench/internal/store"
-	"maelraft/maelstrom/workbench/network"
 	"maelraft/maelstrom/workbench/report"
 )
 
 // conclude checks the finished history, computes the statistics, and prints and stores the result.
-func (b *bench) conclude(ctx context.Context) (judge.Result, error) {
+func (b *bench) conclude(ctx context.Context) (store.Result, error) {
 	b.out.Doing("Checking %s ...", printable.Count(len(b.History.Ops), "operation", "operations"))
 	if b.cluster != nil {
 		b.AllMessages = b.cluster.Net.Snapshot()
@@ -37,70 +33,36 @@ func (b *bench) conclude(ctx context.Context) (judge.Result, error) {
 	if r.Busy != "" && r.Verdict != checker.Unknown { // otherwise it is among the reasons
 		b.out.Say("Note: %s", r.Busy)
 	}
-	switch {
-	case b.Test.AsMaelstrom:
-		b.concludeAsMaelstrom(r)
-	case !b.Test.Caller.Answers:
-		b.out.Conclude(r.Result, r.Answer())
-	case !b.out.Brief():
-		b.out.Details(r.Result)
-	}
+	b.presenter.conclude(r)
 	return r, ctx.Err()
 }
 
-// concludeAsMaelstrom prints the result in Maelstrom's form. If a valid test has nothing to
-// explain, the last screen stays with the results map, whose figures tutorials refer to.
-func (b *bench) concludeAsMaelstrom(r judge.Result) {
-	b.out.DetailsMaelstrom(r.Result, jepsenstore.Results(b.jepsenRun(r)))
-	if a := r.Answer(); r.Verdict != checker.Valid || len(a.Notes) > 0 {
-		b.printAnswer(a)
-	} else {
-		b.out.Verdict(r.Verdict)
-	}
-}
-
-// printAnswer ends the output of a test, unless the caller does. Scripts read the output of
-// maelstrom test, so there only a terminal gets the answer.
-func (b *bench) printAnswer(a report.Answer) {
-	switch {
-	case b.Test.AsMaelstrom:
-		b.out.AnswerVerbatim(a)
-	case !b.Test.Caller.Answers:
-		b.out.Answer(a)
-	}
-}
-
 // giveUp stores the partial result of a test that an error aborted.
-func (b *bench) giveUp(err error) judge.Result {
+func (b *bench) giveUp(err error) store.Result {
 	b.Failure = err
 	r := b.measure()
-	if b.GiveUp(&r.Result, b.starved()); r.Raft != nil {
+	b.GiveUp(&r.Result, b.starved())
+	if r.Raft != nil {
 		b.out.ReportRaft(r.Raft)
 	}
 	b.store(&r)
-	if b.Test.AsMaelstrom {
-		for _, more := range r.Reasons[1:] {
-			b.out.Say("Note: %s", more)
-		}
-		b.out.Say("There is no verdict. Partial report: %s. Node logs (stderr): %s",
-			b.dir.File(report.PageFile), b.dir.File(store.LogsDir))
-	}
+	b.presenter.giveUp(r)
 	return r
 }
 
 // abort ends a test that an error leaves without a verdict.
-func (b *bench) abort(err error) (judge.Result, error) {
+func (b *bench) abort(err error) (store.Result, error) {
 	r := b.giveUp(err)
 	if !b.Test.Caller.Answers {
 		b.Test.Caller.Fail(err)
 	}
-	b.printAnswer(r.AnswerWithoutVerdict())
+	b.presenter.answer(r.AnswerWithoutVerdict())
 	return r, err
 }
 
 // concludeBusy ends a test after an error that MayBeStarvation accepts. The verdict is unknown,
 // unless the load has started and its history has a safety anomaly.
-func (b *bench) concludeBusy(ctx context.Context, err error) (judge.Result, error) {
+func (b *bench) concludeBusy(ctx context.Context, err error) (store.Result, error) {
 	if b.End > 0 {
 		b.Failure = err
 		return b.conclude(ctx)
@@ -110,24 +72,25 @@ func (b *bench) concludeBusy(ctx context.Context, err error) (judge.Result, erro
 
 // concludeUnstarted ends a test whose nodes did not start on a machine that was too busy. The
 // verdict is unknown.
-func (b *bench) concludeUnstarted(err error) judge.Result {
+func (b *bench) concludeUnstarted(err error) store.Result {
 	if !b.out.Brief() {
 		b.out.Say("Inconclusive: %s", err.Error())
 	}
 	r := b.giveUp(err)
 	a := r.AnswerWithoutVerdict()
 	a.Verdict = r.Verdict
-	b.printAnswer(a)
+	b.presenter.answer(a)
 	return r
 }
 
 // measure completes the evidence, and returns a result without verdicts.
-func (b *bench) measure() judge.Result {
-	if b.Facts = b.facts(); b.machine.Ended != nil {
+func (b *bench) measure() store.Result {
+	b.Facts = b.facts()
+	if b.machine.Ended != nil {
 		b.machine.Ended(&b.Evidence)
 	}
 	t, facts := b.Test, b.Facts
-	r := judge.Result{
+	r := store.Result{
 		Test: t, Options: t.Output.Options(facts.ElectionTimeout), Challenge: t.Caller.Challenge,
 		Command: t.Output.Command(b.dir.File(store.FaultsFile)), Failure: b.Failure,
 		Result: report.Result{
@@ -153,10 +116,8 @@ func (b *bench) measure() judge.Result {
 
 // store writes report.html and results.json. A write error is only a warning: it does not change
 // the verdict.
-func (b *bench) store(r *judge.Result) {
-	if b.Test.AsMaelstrom {
-		b.dir.Record("Maelstrom's files", jepsenstore.Write(b.Dir, b.jepsenRun(*r)))
-	}
+func (b *bench) store(r *store.Result) {
+	b.presenter.store(*r)
 	story := report.Story{
 		Facts: b.Facts, Result: r.Result, Conditions: b.Test.Output.Header.Conditions,
 		Command: r.Command, Challenge: r.Challenge,
@@ -167,41 +128,6 @@ func (b *bench) store(r *judge.Result) {
 	r.Lesson = story.Lesson
 	b.dir.WriteResult(story, &r.Result, r)
 	b.dir.Warn(b.out)
-}
-
-// jepsenRun describes a finished test for jepsenstore.Write and jepsenstore.Results.
-func (b *bench) jepsenRun(r judge.Result) jepsenstore.Run {
-	run := jepsenstore.Run{
-		History: b.History, HistoryFile: b.dir.File(store.HistoryFile),
-		MessagesFile: b.dir.File(network.MessagesFile),
-		LeastOK:      b.Test.Rules.LeastOK, Checked: r.Checked, Verdict: r.Verdict,
-	}
-	run.Not, run.AlsoNot = ruledOutModels(r.Checked.Official.Kinds())
-	if b.cluster != nil { // it may have failed to start
-		run.Net = b.cluster.Net.Snapshot()
-	}
-	return run
-}
-
-// ruledOutModels returns Elle's names of the weakest consistency models that forbid one of the
-// anomalies, and of the stronger ones.
-func ruledOutModels(anomalies []string) (weakest, stronger []string) {
-	for _, m := range isolation.Models() {
-		name := string(m)
-		if m == isolation.StrictSerializable {
-			name = "strong-serializable"
-		}
-		weakerForbids := func(anomaly string) bool {
-			return m.Forbids(anomaly) && !slices.Contains(isolation.RuledOut(anomaly), m)
-		}
-		switch {
-		case slices.ContainsFunc(anomalies, weakerForbids):
-			stronger = append(stronger, name)
-		case slices.ContainsFunc(anomalies, m.Forbids):
-			weakest = append(weakest, name)
-		}
-	}
-	return weakest, stronger
 }
 
 // facts collects the raw data of the load phase.

@@ -9,7 +9,7 @@ import (
 	"maelraft/maelstrom/workbench/clock"
 	"maelraft/maelstrom/workbench/faults"
 	"maelraft/maelstrom/workbench/history"
-	"maelraft/maelstrom/workbench/internal/judge"
+	"maelraft/maelstrom/workbench/internal/observe"
 	"maelraft/maelstrom/workbench/members"
 	"maelraft/maelstrom/workbench/network"
 	"maelraft/maelstrom/workbench/protocol"
@@ -53,7 +53,7 @@ func (t *loadTarget) mayRecover(since *history.Op) bool {
 	if t.remote != nil { // a running cluster can have faults that the bench cannot see
 		return true
 	}
-	return t.StarvedIn(judge.Loading) || t.hasRepliedLate(since.Node) || t.faultExplains(since)
+	return t.StarvedIn(observe.Loading) || t.hasRepliedLate(since.Node) || t.faultExplains(since)
 }
 
 // faultExplains reports whether a fault can explain the silence that began with an operation. A
@@ -106,18 +106,18 @@ func (b *bench) drive(ctx context.Context) error {
 	}
 	side, stop := context.WithCancel(ctx)
 	saturated := b.busy()
-	b.Gauge.Start(judge.Loading)
+	b.Gauge.Start(observe.Loading)
 	defer b.Gauge.Stop()
 	var wg sync.WaitGroup
 	b.startNemesis(ctx, side, &wg)
 	wg.Go(func() { b.out.Progress(side, b.progress) })
-	wg.Go(func() { b.tellEvents(side) })
+	wg.Go(func() { b.presenter.follow(side) })
 	err := b.runLoad(ctx)
 	b.End, b.Saturated, b.processor = b.recorder.Now(), saturated(), b.cluster.Processor()
 	for id := range before {
 		b.processor[id] -= before[id]
 	}
-	b.Gauge.Start(judge.Finishing)
+	b.Gauge.Start(observe.Finishing)
 	stop()
 	wg.Wait()
 	if err == nil {

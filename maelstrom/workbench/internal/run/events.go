@@ -22,7 +22,7 @@ type event struct {
 // tellEvents prints the events of the load until ctx is canceled. It polls for them, so that a
 // reader who blocks the output cannot delay a fault.
 func (b *bench) tellEvents(ctx context.Context) {
-	if b.Test.AsMaelstrom || len(b.Test.Load.Scenarios) > 0 {
+	if len(b.Test.Load.Scenarios) > 0 {
 		return // a scenario has its own steps
 	}
 	tell := b.out.Event

@@ -29,7 +29,8 @@ const (
 // busy, it cuts all links for a moment: periodic messages continue, whereas a loop dies out.
 func (b *bench) findForwardingLoop(ctx context.Context) {
 	busy := b.messageRate(ctx, idleSample)
-	if b.mayLoop = busy > 0; busy < idleRate*len(b.Test.Nodes.Names) {
+	b.mayLoop = busy > 0
+	if busy < idleRate*len(b.Test.Nodes.Names) {
 		return
 	}
 	isolated := network.Grudge{}

@@ -15,6 +15,7 @@ import (
 	"maelraft/maelstrom/workbench/history"
 	"maelraft/maelstrom/workbench/internal/inprocess"
 	"maelraft/maelstrom/workbench/internal/judge"
+	"maelraft/maelstrom/workbench/internal/observe"
 	"maelraft/maelstrom/workbench/internal/raftmsg"
 	"maelraft/maelstrom/workbench/internal/scenario"
 	"maelraft/maelstrom/workbench/internal/spec"
@@ -40,22 +41,23 @@ type bench struct {
 	sleep   clock.Sleeper
 	busy    func() func() bool // starts a measurement of CPU saturation
 
-	out      *report.Printer
-	dir      *store.Dir
-	journal  *network.Journal
-	workload workload.Workload
-	fail     context.CancelCauseFunc
-	starved  func() bool // reports whether the CPUs have been saturated since the test started
-	watch    *clock.Watch
-	recorder *history.Recorder
-	stale    *staleness
-	cluster  *process.Cluster
-	remote   *remote // nil if the bench starts the nodes
-	load     *load.Run
-	board    *members.Board
-	nemesis  *faults.Nemesis
-	members  *faults.Membership // nil without the membership nemesis
-	prologue scenario.Prologue
+	presenter presenter
+	out       *report.Printer
+	dir       *store.Dir
+	journal   *network.Journal
+	workload  workload.Workload
+	fail      context.CancelCauseFunc
+	starved   func() bool // reports whether the CPUs have been saturated since the test started
+	watch     *clock.Watch
+	recorder  *history.Recorder
+	stale     *staleness
+	cluster   *process.Cluster
+	remote    *remote // nil if the bench starts the nodes
+	load      *load.Run
+	board     *members.Board
+	nemesis   *faults.Nemesis
+	members   *faults.Membership // nil without the membership nemesis
+	prologue  scenario.Prologue
 
 	watched   bool                     // nodes are polled for their status
 	overheard *raftmsg.Leadership      // nil unless overhearLeader has returned a filter
@@ -67,17 +69,18 @@ type bench struct {
 
 // Test runs a test and writes a report to stdout. It returns after every process that it started
 // has exited. An error means that there is no verdict; see workbench.Run.
-func Test(ctx context.Context, t spec.Test, stdout io.Writer) (judge.Result, error) {
+func Test(ctx context.Context, t spec.Test, stdout io.Writer) (store.Result, error) {
 	b := &bench{
 		Evidence: judge.Evidence{Test: t}, workload: t.Load.New(),
 		out: report.NewPrinter(stdout, t.Output.Quiet),
 	}
-	if t.AsMaelstrom {
-		b.out.Verbatim()
+	b.presenter = ownPresenter{b}
+	if t.Output.AsMaelstrom {
+		b.presenter = maelstromPresenter{b}
 	}
 	b.useMachine(inprocess.From(ctx))
-	if err := b.openStore(); err != nil {
-		return judge.Result{}, err
+	if err := b.presenter.open(); err != nil {
+		return store.Result{}, err
 	}
 	return b.run(ctx)
 }
@@ -91,7 +94,7 @@ func (b *bench) useMachine(m inprocess.Machine) {
 	case nodes.Cluster != nil:
 		b.remote = &remote{nodes: nodes.Cluster, renewal: faultRenewal}
 		b.launch = process.Function(transport.Attach(nodes.Cluster, transport.NewTest()))
-	case b.Test.AsMaelstrom:
+	case nodes.MaelstromLauncher:
 		b.launch = process.MaelstromProgram(nodes.Bin)
 	default:
 		b.launch = process.Program(nodes.Bin)
@@ -100,49 +103,36 @@ func (b *bench) useMachine(m inprocess.Machine) {
 		b.launch, b.sleep = m.Nodes, clock.Sleep
 		b.busy = func() func() bool { return func() bool { return m.Saturated } }
 	}
-	if b.Gauge.Measure = m.Strain; m.Strain == nil {
+	b.Gauge.Measure = m.Strain
+	if m.Strain == nil {
 		b.Gauge.Measure = func() func() clock.Strain { return b.watch.Strain(b.busy) }
 	}
 }
 
-// openStore makes the directory of the test.
-func (b *bench) openStore() (err error) {
-	root, name := b.Test.Output.Store, b.Test.Load.Workload
-	if !b.Test.AsMaelstrom {
-		b.dir, err = store.Create(root, name)
-		return err
-	}
-	var log io.Writer
-	if b.dir, log, err = store.CreateForJepsen(root, name); err == nil {
-		b.out.CopyTo(log)
-		_, err = io.WriteString(log, spec.MaelstromBanner+"\n")
-	}
-	return err
-}
-
 // run opens the files of the test, runs it, closes them, and concludes.
-func (b *bench) run(ctx context.Context) (_ judge.Result, err error) {
+func (b *bench) run(ctx context.Context) (_ store.Result, err error) {
 	inner, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
 	t := b.Test
-	if b.Dir = b.dir.Path; b.machine.Starting != nil {
+	b.Dir = b.dir.Path
+	if b.machine.Starting != nil {
 		b.machine.Starting(b.Dir, fail)
 	}
 	if b.journal, err = network.OpenJournal(b.Dir, t.Output.MessagesLimit); err != nil {
-		return judge.Result{}, err
+		return store.Result{}, err
 	}
 	file, err := b.dir.CreateHistory(history.Header{
 		Workload: t.Load.Workload, Nodes: t.Nodes.Names, Seed: t.Seed, Models: t.Load.Models,
 	})
 	if err != nil {
-		return judge.Result{}, err
+		return store.Result{}, err
 	}
 	b.stale = newStaleness(b.Test.Faults.StaleFrom)
 	b.recorder = history.NewRecorder(file.Write, b.stale.observe)
 	b.board = &members.Board{Now: b.recorder.Now}
 	b.fail, b.starved = fail, b.busy()
 	b.watch = clock.NewWatch(inner, func(d time.Duration) { b.recorder.Note("standstill", d, nil) })
-	b.Gauge.Start(judge.Starting)
+	b.Gauge.Start(observe.Starting)
 	err = b.test(inner)
 	b.Gauge.Stop()
 	b.watch.Stop()
@@ -159,7 +149,7 @@ func (b *bench) run(ctx context.Context) (_ judge.Result, err error) {
 // finish ends a test for which b.test returned err. The test gets a verdict in spite of an error
 // if a node has violated the protocol, if the user interrupted the load, or if starvation may have
 // caused the error.
-func (b *bench) finish(ctx context.Context, err error) (judge.Result, error) {
+func (b *bench) finish(ctx context.Context, err error) (store.Result, error) {
 	violation, malformed := (*protocol.Violation)(nil), (*workload.Malformed)(nil)
 	b.Stopped = ctx.Err() != nil && b.End > 0
 	b.Aborted = errors.As(err, &violation) || errors.As(err, &malformed)
@@ -186,7 +176,7 @@ func (b *bench) test(ctx context.Context) error {
 	b.load = load.New(target, b.loadWorkload(), load.Options{
 		Workload: l.Workload, Seed: b.Test.Seed, TimeLimit: l.TimeLimit, Threads: l.Threads,
 		Gap: l.Gap, Patience: l.ReplyTimeout, Settle: l.Settle, Reusable: l.Reusable,
-		Quirks: b.Test.Rules.Quirks, Watch: b.watch, FinalPerThread: b.Test.AsMaelstrom,
+		Quirks: b.Test.Rules.Quirks, Watch: b.watch, FinalPerThread: l.MaelstromPhases,
 	}, b.recorder)
 	b.load.MayRecover = target.mayRecover
 	cfg := b.clusterConfig()
@@ -233,7 +223,7 @@ func (b *bench) header() {
 // loadWorkload returns the workload for package load. A wrapper hides the optional interfaces
 // load.Shared and load.Scripted, with which a workload is scheduled as in Maelstrom.
 func (b *bench) loadWorkload() workload.Workload {
-	if b.Test.AsMaelstrom {
+	if b.Test.Load.MaelstromPhases {
 		return b.workload
 	}
 	return struct{ workload.Workload }{b.workload}

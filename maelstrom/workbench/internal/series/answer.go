@@ -57,7 +57,7 @@ func (s score) answer() report.Answer {
 
 // decisive returns the test whose report to read: the one that Maelstrom's rules reject, else the
 // first with the worst verdict. If all are valid, that is the one with the measurements.
-func (s score) decisive() judge.Result {
+func (s score) decisive() store.Result {
 	if last := s.results[len(s.results)-1]; !accepted(last) {
 		return last
 	}
@@ -96,7 +96,7 @@ func firstMissed(checks course.Checks, hints []string) report.Finding {
 }
 
 // stageAnswer returns the answer for a stage of the course: its first failed check, and its hints.
-func (x challengeRunner) stageAnswer(g Stage, results []judge.Result) report.Answer {
+func (x challengeRunner) stageAnswer(g Stage, results []store.Result) report.Answer {
 	a := report.Answer{Verdict: g.verdict}
 	var ofTest report.Finding
 	for _, r := range results {
@@ -184,7 +184,7 @@ func (x challengeRunner) command(name string) string {
 }
 
 // addRemarks adds to sum what the remarks on a valid test count, for a series of tests.
-func addRemarks(sum *report.Result, r judge.Result) {
+func addRemarks(sum *report.Result, r store.Result) {
 	sum.Faults.Add(r.Faults)
 	sum.Unserved.Add(r.Unserved)
 	sum.NullLists += r.NullLists
@@ -192,7 +192,7 @@ func addRemarks(sum *report.Result, r judge.Result) {
 }
 
 // remarksOf returns a result that has only the sums of addRemarks.
-func remarksOf(results []judge.Result) (sum report.Result) {
+func remarksOf(results []store.Result) (sum report.Result) {
 	for _, r := range results {
 		addRemarks(&sum, r)
 	}

@@ -13,6 +13,7 @@ import (
 	"maelraft/maelstrom/workbench/internal/exit"
 	"maelraft/maelstrom/workbench/internal/judge"
 	"maelraft/maelstrom/workbench/internal/options"
+	"maelraft/maelstrom/workbench/internal/store"
 	"maelraft/maelstrom/workbench/report"
 	"maelraft/maelstrom/workbench/workload/linkv"
 )
@@ -22,8 +23,8 @@ func TestMissedTargetIsTheFinding(t *testing.T) {
 	t.Setenv("NO_COLOR", "1")
 	x := challengeRunner{
 		plain(), nil,
-		func(context.Context, options.Request, io.Writer) (judge.Result, error) {
-			r := judge.Result{Command: "maelraft test --challenge 3d"}
+		func(context.Context, options.Request, io.Writer) (store.Result, error) {
+			r := store.Result{Command: "maelraft test --challenge 3d"}
 			r.Official, r.Strict, r.Verdict = checker.Valid, checker.Valid, checker.Valid
 			r.Figures.Operations.Total, r.Figures.ServersPerInvocation = 1, 46.4
 			r.Checked.Figures = []checker.Figure{
@@ -60,7 +61,7 @@ func TestAnswerOfAStageCountsTheHintsThatItOmits(t *testing.T) {
 // A pass counts the requests of all tests, and a failure those of the test that it reports.
 func TestSeriesCountsUnservedRequests(t *testing.T) {
 	t.Parallel()
-	var passed judge.Result
+	var passed store.Result
 	passed.Conclude(nil)
 	passed.Store = "store"
 	passed.Unserved = judge.CountUnserved(&history.History{Ops: []*history.Op{
@@ -68,7 +69,7 @@ func TestSeriesCountsUnservedRequests(t *testing.T) {
 		{Operation: &linkv.Read{}, Node: "n1", Outcome: history.Info, Code: history.Timeout},
 	}})
 	x, out, g := challengeRunner{}, &strings.Builder{}, Stage{Name: "stage", verdict: checker.Valid}
-	g.Answer = x.stageAnswer(g, []judge.Result{passed, passed})
+	g.Answer = x.stageAnswer(g, []store.Result{passed, passed})
 	err := x.conclude(out, "raft", Grades{g, g}, "")
 	if err != nil || !strings.Contains(out.String(), "stage: 2 of 4 requests were not served") {
 		t.Error(err, out)
@@ -79,7 +80,7 @@ func TestSeriesCountsUnservedRequests(t *testing.T) {
 	g = Stage{verdict: checker.Invalid, Checks: course.Checks{{}}}
 	for _, a := range []report.Answer{
 		scoreOf(challenge{}, failed, failed).answer(),
-		x.stageAnswer(g, []judge.Result{failed, failed}),
+		x.stageAnswer(g, []store.Result{failed, failed}),
 	} {
 		if !strings.Contains(strings.Join(a.Notes, " "), "got no reply in time: 1 at n1.") {
 			t.Errorf("the notes of a series are %q", a.Notes)

@@ -207,7 +207,7 @@ func (x *campaignRunner) test(ctx context.Context, seed uint64) (campaign.Outcom
 		Seed: seed, Verdict: cmp.Or(r.Verdict, checker.Unknown), Aborted: err != nil,
 		Busy: r.Busy != "", Finding: f.Summary(), Reasons: r.Reasons,
 		Command: r.Command, Report: filepath.Join(r.Store, report.PageFile),
-		Violations: r.ViolationCount, Figures: r.Figures, Leniency: r.LeniencyNote(),
+		Violations: r.ViolationCount, Figures: r.Figures, Leniency: judge.LeniencyNote(r.Causes),
 		Crashed: errors.As(err, new(*process.CrashError)),
 	}
 	if err != nil {

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"maelraft/maelstrom/workbench/internal/judge"
 	"maelraft/maelstrom/workbench/internal/options"
+	"maelraft/maelstrom/workbench/internal/store"
 )
 
 func TestCampaignRefusesOptions(t *testing.T) {
@@ -37,9 +37,9 @@ func TestBusyCampaignAdvisesFewerTestsAtATime(t *testing.T) {
 	t.Parallel()
 	advice := ""
 	j := Job{Request: plain(), Seeds: "1..1", Parallel: 8}
-	j.Runner = func(_ context.Context, o options.Request, _ io.Writer) (judge.Result, error) {
+	j.Runner = func(_ context.Context, o options.Request, _ io.Writer) (store.Result, error) {
 		advice = o.Added.BusyAdvice
-		return judge.Result{}, io.EOF
+		return store.Result{}, io.EOF
 	}
 	if _, _ = j.Run(t.Context(), io.Discard); advice != "lower --parallel, which is 8" {
 		t.Errorf("the advice is %q", advice)

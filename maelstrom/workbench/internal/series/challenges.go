@@ -10,8 +10,8 @@ import (
 	"maelraft/maelstrom/workbench/checker/sets"
 	"maelraft/maelstrom/workbench/faults"
 	"maelraft/maelstrom/workbench/internal/course"
-	"maelraft/maelstrom/workbench/internal/judge"
 	"maelraft/maelstrom/workbench/internal/options"
+	"maelraft/maelstrom/workbench/internal/store"
 )
 
 // flags keeps the tables of this package readable.
@@ -36,7 +36,7 @@ type challenge struct {
 // target is a measurement that a challenge sets a goal for.
 type target struct {
 	name, unit string
-	figure     func(judge.Result) (float64, bool)
+	figure     func(store.Result) (float64, bool)
 	below      float64 // exclusive upper limit; 0 means that users compare with their earlier result
 	fewer      bool    // in that comparison, lower is better
 	total      bool    // the value must be 1
@@ -51,17 +51,17 @@ var (
 	allOK         = target{name: okShare.name, figure: shareOK, total: true}
 )
 
-func messagesPerOperation(r judge.Result) (float64, bool) {
+func messagesPerOperation(r store.Result) (float64, bool) {
 	return r.Figures.ServersPerInvocation, r.Figures.Operations.Total > 0
 }
 
-func shareOK(r judge.Result) (float64, bool) {
+func shareOK(r store.Result) (float64, bool) {
 	return r.Figures.OKShare, r.Figures.Operations.Total > 0
 }
 
 // checked returns an accessor for a measurement of the workload's checker.
-func checked(name string) func(judge.Result) (float64, bool) {
-	return func(r judge.Result) (float64, bool) { return r.Checked.Figure(name) }
+func checked(name string) func(store.Result) (float64, bool) {
+	return func(r store.Result) (float64, bool) { return r.Checked.Figure(name) }
 }
 
 // under returns a target with a limit.

@@ -15,7 +15,6 @@ import (
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/internal/check"
 	"maelraft/maelstrom/workbench/internal/exit"
-	"maelraft/maelstrom/workbench/internal/judge"
 	"maelraft/maelstrom/workbench/internal/options"
 	"maelraft/maelstrom/workbench/internal/resultfile"
 	"maelraft/maelstrom/workbench/internal/shell"
@@ -99,8 +98,8 @@ func TestAddedTestOfAChallenge(t *testing.T) {
 // A missed target fails a challenge even if the results are correct. Failures under the strict
 // rules alone are reported separately.
 func TestTargets(t *testing.T) {
-	result := func(messages, median, longest float64, strict checker.Verdict) judge.Result {
-		r := judge.Result{}
+	result := func(messages, median, longest float64, strict checker.Verdict) store.Result {
+		r := store.Result{}
 		r.Official, r.Strict, r.Verdict = checker.Valid, strict, strict
 		r.Figures.Operations.Total, r.Figures.ServersPerInvocation = 1, messages
 		r.Checked.Figures = []checker.Figure{{Name: "stable-latency 0.5", Value: median}, {Name: "stable-latency 1", Value: longest}}
@@ -113,7 +112,7 @@ func TestTargets(t *testing.T) {
 	confusing := result(29, 399, 599, checker.Valid)
 	confusing.Official = checker.Unknown
 	for _, c := range []struct {
-		first, again judge.Result
+		first, again store.Result
 		code         int
 		says         string
 	}{
@@ -143,10 +142,10 @@ func TestTargets(t *testing.T) {
 		},
 	} {
 		c.first.Store, c.again.Store = "first", "again"
-		results := []judge.Result{c.first, c.again}
+		results := []store.Result{c.first, c.again}
 		x := challengeRunner{
 			plain(), nil,
-			func(context.Context, options.Request, io.Writer) (judge.Result, error) {
+			func(context.Context, options.Request, io.Writer) (store.Result, error) {
 				r := results[0]
 				results = results[1:]
 				return r, nil
@@ -176,7 +175,7 @@ func checkOneVerdict(t *testing.T, text string, code int) {
 
 // If a test fails by Maelstrom's rules, the reason is Maelstrom's and not a strict-only anomaly.
 func TestOfficialReasons(t *testing.T) {
-	r := judge.Result{}
+	r := store.Result{}
 	r.Official, r.Checked.Official.Verdict = checker.Invalid, checker.Valid
 	r.Checked.Strict.Report("lost", nil, "n7 lacks 41")
 	r.Reasons = []string{"lost (1)", "0.95 were ok"}
@@ -192,10 +191,10 @@ func TestOfficialReasons(t *testing.T) {
 
 func TestCardHasTheVerdictThatCounts(t *testing.T) {
 	t.Parallel()
-	var r judge.Result
+	var r store.Result
 	r.Conclude(report.CausesOf([]string{"a wrong type"}, checker.Unknown, checker.Invalid))
 	for _, brief := range []bool{false, true} {
-		s := score{results: []judge.Result{r, r}, names: []string{"verdict", forDirtyWrites}}
+		s := score{results: []store.Result{r, r}, names: []string{"verdict", forDirtyWrites}}
 		card := s.card(brief)
 		if !strings.Contains(card, "strict rules: invalid in the test for dirty writes") ||
 			!strings.Contains(card, "verdict: unknown by Maelstrom's rules") ||
@@ -226,8 +225,8 @@ func TestChallengeRejectsBadOptions(t *testing.T) {
 func TestReportCardHasALineForEach(t *testing.T) {
 	x := challengeRunner{
 		plain(), nil,
-		func(context.Context, options.Request, io.Writer) (judge.Result, error) {
-			return judge.Result{}, &process.CrashError{
+		func(context.Context, options.Request, io.Writer) (store.Result, error) {
+			return store.Result{}, &process.CrashError{
 				Node: "n0", Status: "exit status 1",
 				Tail: []string{"Traceback", "KeyError: 'txn'"},
 			}
@@ -247,8 +246,8 @@ func TestQuietChallenges(t *testing.T) {
 	o.Quiet = true
 	x := challengeRunner{
 		o, nil,
-		func(_ context.Context, _ options.Request, stdout io.Writer) (judge.Result, error) {
-			r := judge.Result{}
+		func(_ context.Context, _ options.Request, stdout io.Writer) (store.Result, error) {
+			r := store.Result{}
 			r.Official, r.Strict, r.Verdict = checker.Valid, checker.Valid, checker.Valid
 			_, err := io.WriteString(stdout, report.LineValid)
 			return r, err
@@ -266,7 +265,7 @@ func TestQuietChallenges(t *testing.T) {
 
 // The summary includes the measurements that users compare between challenges.
 func TestFiguresToBeat(t *testing.T) {
-	r := judge.Result{}
+	r := store.Result{}
 	r.Official, r.Strict, r.Verdict = checker.Valid, checker.Valid, checker.Valid
 	r.Figures.Operations.Total, r.Figures.ServersPerInvocation, r.Figures.OKShare = 1, 4.5, 0.99
 	for _, c := range challenges {
@@ -284,8 +283,8 @@ func TestChallengeBaselineComesFromStore(t *testing.T) {
 	o.Store = t.TempDir()
 	x := challengeRunner{
 		o, nil,
-		func(_ context.Context, o options.Request, _ io.Writer) (judge.Result, error) {
-			r := judge.Result{Challenge: o.Added.Challenge}
+		func(_ context.Context, o options.Request, _ io.Writer) (store.Result, error) {
+			r := store.Result{Challenge: o.Added.Challenge}
 			r.Official, r.Strict, r.Verdict = checker.Valid, checker.Valid, checker.Valid
 			r.Figures.Operations.Total, r.Figures.ServersPerInvocation, r.Figures.OKShare = 1, needed, 1
 			if needed == 6 { // a leniency does not keep a test from being the baseline
@@ -343,12 +342,12 @@ func TestHeaderNamesChallenge(t *testing.T) {
 
 // The summary lists every missed target and the path of the report.
 func TestSummaryListsMissedTargets(t *testing.T) {
-	right, wrong := judge.Result{}, judge.Result{}
+	right, wrong := store.Result{}, store.Result{}
 	right.Official, right.Store = checker.Valid, "first"
 	wrong.Official, wrong.Store = checker.Invalid, "again"
 	c, _ := findChallenges("3d")
 	for _, test := range []struct {
-		again  judge.Result
+		again  store.Result
 		missed int
 		page   string
 	}{{right, 3, "(first/report.html)"}, {wrong, 4, "(again/report.html)"}} {
@@ -364,7 +363,7 @@ func TestPageShowsMissedTarget(t *testing.T) {
 	t.Parallel()
 	var page report.Story
 	x := challengeRunner{opts: plain()}
-	x.run = func(_ context.Context, o options.Request, _ io.Writer) (r judge.Result, _ error) {
+	x.run = func(_ context.Context, o options.Request, _ io.Writer) (r store.Result, _ error) {
 		r.Conclude(nil)
 		r.Figures.Operations.Total, r.Figures.OKShare = 10, 0.5
 		page = o.Added.Narrate(report.Story{Result: r.Result})
@@ -383,7 +382,7 @@ func TestAnswerOfAChallengeIsItsWorstTest(t *testing.T) {
 	t.Parallel()
 	var s score
 	for _, strict := range []checker.Verdict{checker.Unknown, checker.Invalid, checker.Valid} {
-		var r judge.Result
+		var r store.Result
 		r.Conclude(report.CausesOf([]string{"a reason"}, checker.Valid, strict))
 		s.results = append(s.results, r)
 	}
@@ -476,7 +475,7 @@ func TestWhichTestsAddStaleness(t *testing.T) {
 
 func TestMissedTargetsCount(t *testing.T) {
 	t.Parallel()
-	var r judge.Result
+	var r store.Result
 	r.Official, r.Store = checker.Valid, t.TempDir()
 	if err := os.CopyFS(r.Store, os.DirFS("../../testdata/runs/87d5c25/valid")); err != nil {
 		t.Fatal(err)

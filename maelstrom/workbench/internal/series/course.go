@@ -13,7 +13,6 @@ import (
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/faults"
 	"maelraft/maelstrom/workbench/internal/course"
-	"maelraft/maelstrom/workbench/internal/judge"
 	"maelraft/maelstrom/workbench/internal/options"
 	"maelraft/maelstrom/workbench/internal/resultfile"
 	"maelraft/maelstrom/workbench/internal/store"
@@ -137,7 +136,7 @@ func (x challengeRunner) runCourse(
 	for _, s := range stages {
 		title := s.Title()
 		out.Doing("%s ...", title)
-		checks, results, err := course.Blocked(blockedBy), []judge.Result(nil), error(nil)
+		checks, results, err := course.Blocked(blockedBy), []store.Result(nil), error(nil)
 		if blockedBy == "" {
 			checks, results, err = x.runStage(ctx, s, out)
 			if checks.Blocks() || cannotStart(s, results, err) {
@@ -193,10 +192,10 @@ func printStage(out *report.Printer, title string, g Stage, brief bool) {
 // waits, because the verdict of a test is not the grade: a valid test may lack evidence.
 func (x challengeRunner) runStage(
 	ctx context.Context, s course.Stage, out *report.Printer,
-) (checks course.Checks, results []judge.Result, err error) {
+) (checks course.Checks, results []store.Result, err error) {
 	for i, o := range x.stageTests(s) {
 		o.Added.Waiting = func(text string) { out.Doing("  waiting %s", text) }
-		var r judge.Result
+		var r store.Result
 		r, err = x.run(ctx, o, io.Discard)
 		results = append(results, r)
 		checks = append(checks, s.Check(s.Tests()[i], r.Result, cmp.Or(err, r.Failure))...)
@@ -209,7 +208,7 @@ func (x challengeRunner) runStage(
 
 // cannotStart reports that a stage's first test ended before a node got any message but init. The
 // later stages would end in the same way, unless the cause is the flag for the data directory.
-func cannotStart(s course.Stage, results []judge.Result, err error) bool {
+func cannotStart(s course.Stage, results []store.Result, err error) bool {
 	if err == nil || s.Durable || len(results) > 1 {
 		return false
 	}
@@ -218,7 +217,7 @@ func cannotStart(s course.Stage, results []judge.Result, err error) bool {
 }
 
 // gradeOfStage returns the grade of a stage's tests. err is why the last one has no verdict.
-func gradeOfStage(s course.Stage, checks course.Checks, results []judge.Result, err error) Stage {
+func gradeOfStage(s course.Stage, checks course.Checks, results []store.Result, err error) Stage {
 	verdict := failedVerdict(results)
 	if checks.Passed() {
 		verdict = checker.Valid
@@ -231,7 +230,7 @@ func gradeOfStage(s course.Stage, checks course.Checks, results []judge.Result, 
 }
 
 // addHints adds the hints for a stage of the course. It follows the search, which can replace them.
-func (g *Stage) addHints(s course.Stage, results []judge.Result) {
+func (g *Stage) addHints(s course.Stage, results []store.Result) {
 	var tests []report.Result
 	for _, r := range results {
 		tests = append(tests, r.Result)

@@ -9,13 +9,13 @@ import (
 
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/internal/course"
-	"maelraft/maelstrom/workbench/internal/judge"
 	"maelraft/maelstrom/workbench/internal/options"
 	"maelraft/maelstrom/workbench/internal/raftcheck"
 	"maelraft/maelstrom/workbench/internal/raftmsg"
 	"maelraft/maelstrom/workbench/internal/replay"
 	"maelraft/maelstrom/workbench/internal/search"
 	"maelraft/maelstrom/workbench/internal/shell"
+	"maelraft/maelstrom/workbench/internal/store"
 	"maelraft/maelstrom/workbench/internal/virtual"
 	"maelraft/maelstrom/workbench/report"
 )
@@ -49,7 +49,7 @@ type courseSearch struct {
 
 // searchFinding is the finding of a stage's search.
 type searchFinding struct {
-	result judge.Result
+	result store.Result
 	// answer is the finding for the last screen.
 	answer report.Finding
 }
@@ -270,6 +270,6 @@ func (x challengeRunner) addSearch(g *Stage, f searchFinding) {
 		test.name = string(course.Search)
 		g.Tests = append(g.Tests, test)
 	}
-	g.Answer = x.stageAnswer(*g, []judge.Result{f.result})
+	g.Answer = x.stageAnswer(*g, []store.Result{f.result})
 	g.Answer.Finding, g.Answer.DetailsAbove = f.answer, true
 }

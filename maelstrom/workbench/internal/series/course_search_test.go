@@ -11,10 +11,10 @@ import (
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/internal/course"
 	"maelraft/maelstrom/workbench/internal/exit"
-	"maelraft/maelstrom/workbench/internal/judge"
 	"maelraft/maelstrom/workbench/internal/options"
 	"maelraft/maelstrom/workbench/internal/raftcheck"
 	"maelraft/maelstrom/workbench/internal/search"
+	"maelraft/maelstrom/workbench/internal/store"
 )
 
 func TestCourseSearchAsksOnlyForItsStage(t *testing.T) {
@@ -119,8 +119,8 @@ func TestSearchToleratesQuirks(t *testing.T) {
 }
 
 func TestStagesThatAreNotSearchedHaveAStatus(t *testing.T) {
-	noRaft := func(context.Context, options.Request, io.Writer) (judge.Result, error) {
-		return judge.Result{}, nil
+	noRaft := func(context.Context, options.Request, io.Writer) (store.Result, error) {
+		return store.Result{}, nil
 	}
 	x := challengeRunner{plain(), nil, noRaft}
 	stages, err := x.grade(t.Context(), course.Name, io.Discard)
@@ -160,7 +160,7 @@ func TestReplicationLeavesError11ToTheNextSearch(t *testing.T) {
 func TestCourseTellsAStallOnABusyMachine(t *testing.T) {
 	o := plain()
 	o.Store, o.Bin = t.TempDir(), pythonRaft(t, " * (1 + random.random())", "")
-	run := func(context.Context, options.Request, io.Writer) (r judge.Result, _ error) {
+	run := func(context.Context, options.Request, io.Writer) (r store.Result, _ error) {
 		r.Verdict, r.Busy = checker.Unknown, "the machine was busy"
 		return r, context.DeadlineExceeded
 	}

@@ -12,9 +12,9 @@ import (
 
 	"maelraft/internal/short"
 	"maelraft/maelstrom/workbench/internal/course"
-	"maelraft/maelstrom/workbench/internal/judge"
 	"maelraft/maelstrom/workbench/internal/options"
 	"maelraft/maelstrom/workbench/internal/raftcheck"
+	"maelraft/maelstrom/workbench/internal/store"
 	"maelraft/maelstrom/workbench/process"
 	"maelraft/maelstrom/workbench/report"
 	"maelraft/scripts/python"
@@ -74,9 +74,9 @@ func TestStagesUnderFaults(t *testing.T) {
 
 func TestCardOfAbortedStageHasRaftFindings(t *testing.T) {
 	found := report.RaftFinding{Rule: "log-matching", Section: "§5.3", Text: "why"}
-	run := func(context.Context, options.Request, io.Writer) (judge.Result, error) {
+	run := func(context.Context, options.Request, io.Writer) (store.Result, error) {
 		raft := &report.Raft{Messages: 1, Findings: []report.RaftFinding{found, found}}
-		return judge.Result{Result: report.Result{Raft: raft}}, errors.New("crash")
+		return store.Result{Result: report.Result{Raft: raft}}, errors.New("crash")
 	}
 	x := challengeRunner{plain(), nil, run}
 	out := &bytes.Buffer{}
@@ -154,9 +154,9 @@ func TestStagesNameKnownRules(t *testing.T) {
 
 func TestCourseSkipsStagesThatCannotBePassed(t *testing.T) {
 	tests := 0
-	run := func(context.Context, options.Request, io.Writer) (judge.Result, error) {
+	run := func(context.Context, options.Request, io.Writer) (store.Result, error) {
 		tests++
-		return judge.Result{}, nil // no message of Raft
+		return store.Result{}, nil // no message of Raft
 	}
 	x := challengeRunner{plain(), nil, run}
 	stages, err := x.grade(t.Context(), course.Name, io.Discard)
@@ -169,7 +169,7 @@ func TestStoppedCoursePrintsItsReport(t *testing.T) {
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
 	dir, out := t.TempDir(), &bytes.Buffer{}
-	run := func(context.Context, options.Request, io.Writer) (r judge.Result, _ error) {
+	run := func(context.Context, options.Request, io.Writer) (r store.Result, _ error) {
 		stop()
 		r.Store = dir
 		return r, ctx.Err()
@@ -194,11 +194,11 @@ func TestCourseStopsIfTheProgramCannotStart(t *testing.T) {
 		`{"node_ids":[]}`: 1, `{"type":"read"}`: len(course.Stages),
 	} {
 		tests, out := 0, &bytes.Buffer{}
-		run := func(_ context.Context, o options.Request, _ io.Writer) (judge.Result, error) {
+		run := func(_ context.Context, o options.Request, _ io.Writer) (store.Result, error) {
 			tests++
 			o.Added.Waiting("for a leader")
 			tail := []string{"let x = ;", "        ^"}
-			return judge.Result{}, &process.CrashError{Last: last, Tail: tail}
+			return store.Result{}, &process.CrashError{Last: last, Tail: tail}
 		}
 		x := challengeRunner{plain(), nil, run}
 		_, _ = x.grade(t.Context(), course.Name, out) // the output shows the crash

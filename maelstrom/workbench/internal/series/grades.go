@@ -14,8 +14,8 @@ import (
 	"maelraft/maelstrom/workbench/internal/campaign"
 	"maelraft/maelstrom/workbench/internal/course"
 	"maelraft/maelstrom/workbench/internal/exit"
-	"maelraft/maelstrom/workbench/internal/judge"
 	"maelraft/maelstrom/workbench/internal/resultfile"
+	"maelraft/maelstrom/workbench/internal/store"
 	"maelraft/maelstrom/workbench/internal/subject"
 	"maelraft/maelstrom/workbench/report"
 )
@@ -109,7 +109,7 @@ type findingGrade struct {
 
 // newStageGrade returns a grade without hints. err is why its last test has no verdict.
 func newStageGrade(
-	name string, verdict checker.Verdict, checks course.Checks, results []judge.Result, err error,
+	name string, verdict checker.Verdict, checks course.Checks, results []store.Result, err error,
 ) Stage {
 	g := Stage{
 		Name: name, Passed: checks.Passed(), verdict: verdict,
@@ -130,7 +130,7 @@ func newStageGrade(
 }
 
 // plainGrade returns the grade of tests that belong to no challenge.
-func plainGrade(workload string, results []judge.Result, err error) Stage {
+func plainGrade(workload string, results []store.Result, err error) Stage {
 	verdict := checker.Valid
 	for _, r := range results {
 		verdict = checker.Worse(verdict, cmp.Or(r.Verdict, checker.Unknown))
@@ -143,7 +143,7 @@ func plainChecks(v checker.Verdict) course.Checks {
 	return course.Checks{{Name: "verdict", Passed: v == checker.Valid, Found: string(v)}}
 }
 
-func gradeTest(r judge.Result) TestGrade {
+func gradeTest(r store.Result) TestGrade {
 	dir, err := filepath.Abs(r.Store)
 	if err != nil {
 		dir = r.Store

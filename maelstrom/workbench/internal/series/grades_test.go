@@ -8,16 +8,16 @@ import (
 
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/internal/exit"
-	"maelraft/maelstrom/workbench/internal/judge"
 	"maelraft/maelstrom/workbench/internal/options"
+	"maelraft/maelstrom/workbench/internal/store"
 )
 
 // --quiet omits the settings, so a failure must name its seed.
 func TestFailedSeeds(t *testing.T) {
 	t.Parallel()
-	var results []judge.Result
+	var results []store.Result
 	for seed, verdict := range []checker.Verdict{checker.Valid, checker.Invalid} {
-		r := judge.Result{Command: "maelraft test"}
+		r := store.Result{Command: "maelraft test"}
 		r.Seed, r.Verdict, r.Store = uint64(40+seed), verdict, "store"
 		results = append(results, r)
 	}
@@ -31,7 +31,7 @@ func TestFailedSeeds(t *testing.T) {
 
 func TestJSONWithoutVerdict(t *testing.T) {
 	crash := errors.New("node n0 ended")
-	doc := printed(t, Grades{plainGrade(options.LinKV, []judge.Result{{}}, crash)}, crash)
+	doc := printed(t, Grades{plainGrade(options.LinKV, []store.Result{{}}, crash)}, crash)
 	if doc.Passed || doc.ExitCode != exit.Crashed || doc.Stages[0].Passed ||
 		doc.Stages[0].Error != crash.Error() {
 		t.Errorf("after a crash: %+v", doc)

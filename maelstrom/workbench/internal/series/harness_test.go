@@ -11,8 +11,8 @@ import (
 
 	"maelraft/maelstrom/cli"
 	"maelraft/maelstrom/workbench/internal/exit"
-	"maelraft/maelstrom/workbench/internal/judge"
 	"maelraft/maelstrom/workbench/internal/options"
+	"maelraft/maelstrom/workbench/internal/store"
 )
 
 // runChallenges runs what a name selects, and returns the exit code.
@@ -62,7 +62,7 @@ func parser() func(words []string) (Job, error) {
 }
 
 // scoreOf returns the score of a challenge whose tests have these results.
-func scoreOf(c challenge, results ...judge.Result) score {
+func scoreOf(c challenge, results ...store.Result) score {
 	names := []string{"verdict", "second verdict", "third verdict"}
 	return score{challenge: c, results: results, names: names}
 }

@@ -9,9 +9,9 @@ import (
 	"maelraft/maelstrom/cli"
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/internal/course"
-	"maelraft/maelstrom/workbench/internal/judge"
 	"maelraft/maelstrom/workbench/internal/options"
 	"maelraft/maelstrom/workbench/internal/run"
+	"maelraft/maelstrom/workbench/internal/store"
 	"maelraft/maelstrom/workbench/report"
 )
 
@@ -28,13 +28,13 @@ type Job struct {
 }
 
 // Runner runs one test, and writes its report.
-type Runner func(context.Context, options.Request, io.Writer) (judge.Result, error)
+type Runner func(context.Context, options.Request, io.Writer) (store.Result, error)
 
 // Test resolves a request, and runs its test.
-func Test(ctx context.Context, o options.Request, text io.Writer) (judge.Result, error) {
+func Test(ctx context.Context, o options.Request, text io.Writer) (store.Result, error) {
 	t, err := o.Resolve()
 	if err != nil {
-		return judge.Result{}, err
+		return store.Result{}, err
 	}
 	return run.Test(ctx, t, text)
 }
@@ -43,8 +43,8 @@ func Test(ctx context.Context, o options.Request, text io.Writer) (judge.Result,
 // belongs to the last result.
 func (run Runner) Sequence(
 	ctx context.Context, o options.Request, text io.Writer,
-) ([]judge.Result, error) {
-	var results []judge.Result
+) ([]store.Result, error) {
+	var results []store.Result
 	for range o.TestCount {
 		result, err := run(ctx, o, text)
 		results = append(results, result)

@@ -9,8 +9,8 @@ import (
 
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/internal/course"
-	"maelraft/maelstrom/workbench/internal/judge"
 	"maelraft/maelstrom/workbench/internal/options"
+	"maelraft/maelstrom/workbench/internal/store"
 	"maelraft/maelstrom/workbench/report"
 )
 
@@ -30,7 +30,7 @@ func TestLessonIsRepeatedUntilReached(t *testing.T) {
 	}
 	for _, needed := range []int{1, lessonTests, lessonTests + 1} {
 		tests := 0
-		run := func(_ context.Context, o options.Request, _ io.Writer) (r judge.Result, _ error) {
+		run := func(_ context.Context, o options.Request, _ io.Writer) (r store.Result, _ error) {
 			tests++
 			reached := tests == needed
 			r.Verdict, r.Store = checker.Valid, dir

@@ -147,7 +147,7 @@ func (x challengeRunner) estimate(chosen []challenge) string {
 }
 
 // latest returns the statistics of the latest valid test of a challenge in the store, or nil.
-func (x challengeRunner) latest(c challenge) *judge.Result {
+func (x challengeRunner) latest(c challenge) *store.Result {
 	// The names sort by time.
 	files, _ := filepath.Glob(filepath.Join(x.opts.Store, c.options.Workload, "*", resultfile.Name))
 	for _, file := range slices.Backward(files) {
@@ -160,7 +160,7 @@ func (x challengeRunner) latest(c challenge) *judge.Result {
 			continue
 		}
 		if judge.GradedVerdict(r.Official, r.Causes) == checker.Valid {
-			return &judge.Result{Result: report.Result{Figures: r.Figures}}
+			return &store.Result{Result: report.Result{Figures: r.Figures}}
 		}
 	}
 	return nil
@@ -175,7 +175,7 @@ func (x challengeRunner) try(ctx context.Context, c challenge, stdout io.Writer)
 	}
 	s.names = c.verdictNames(x.opts, x.given)
 	for _, o := range c.tests(x.opts, x.given) {
-		var r judge.Result
+		var r store.Result
 		o.Added.Answers, o.Added.Narrate = true, s.showMissed
 		r, s.err = x.run(ctx, o, stdout)
 		if s.err == nil && !accepted(r) {
@@ -199,9 +199,9 @@ func (x challengeRunner) try(ctx context.Context, c challenge, stdout io.Writer)
 // showMissed gives the page of a challenge's next test the verdict of the challenge, if the test is
 // valid and a target is missed.
 func (s score) showMissed(page report.Story) report.Story {
-	s.results = append(slices.Clone(s.results), judge.Result{Result: page.Result})
+	s.results = append(slices.Clone(s.results), store.Result{Result: page.Result})
 	if missed := s.missedTargets(); len(missed) > 0 && page.Result.Verdict == checker.Valid {
-		causes := judge.MissedCauses(missed, s.verdict())
+		causes := resultfile.MissedCauses(missed, s.verdict())
 		page.Result.Conclude(slices.Concat(causes, page.Result.Causes))
 	}
 	return page

@@ -10,16 +10,17 @@ import (
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/internal/course"
 	"maelraft/maelstrom/workbench/internal/judge"
+	"maelraft/maelstrom/workbench/internal/store"
 	"maelraft/maelstrom/workbench/report"
 )
 
-func gradedVerdict(r judge.Result) checker.Verdict {
+func gradedVerdict(r store.Result) checker.Verdict {
 	return judge.GradedVerdict(r.Official, r.Causes)
 }
 
 // accepted reports whether a test passes by Maelstrom's rules. It includes correct histories on
 // which Maelstrom's analysis gives up.
-func accepted(r judge.Result) bool {
+func accepted(r store.Result) bool {
 	official := gradedVerdict(r)
 	if official == checker.Unknown {
 		return r.Strict == checker.Valid
@@ -30,11 +31,11 @@ func accepted(r judge.Result) bool {
 // score has the tests of a challenge, from which its grade follows.
 type score struct {
 	challenge
-	results []judge.Result // of its tests
+	results []store.Result // of its tests
 	names   []string       // of their verdicts
-	before  *judge.Result  // the result of the baseline challenge, or nil
+	before  *store.Result  // the result of the baseline challenge, or nil
 	err     error          // why a test has no result
-	aborted judge.Result   // what that test has stored
+	aborted store.Result   // what that test has stored
 	advice  string         // on the missed targets, or ""
 }
 
@@ -65,7 +66,7 @@ func (s score) listChecks(brief bool) (checks course.Checks) {
 		case !verdict.Passed:
 			verdict.Found += ": " + whyOfficially(r)
 		case gradedVerdict(r) != r.Official:
-			verdict.Found = "valid in this run. " + r.LeniencyNote()
+			verdict.Found = "valid in this run. " + judge.LeniencyNote(r.Causes)
 		case r.Official == checker.Unknown:
 			verdict.Found = "valid, but Maelstrom's own analysis would give up on this history"
 		}
@@ -125,7 +126,7 @@ const maxSteps = 3
 
 // why returns the first finding of a test in one line, with the start of its evidence. Later
 // findings may be consequences of the first; the report lists them.
-func why(r judge.Result) string {
+func why(r store.Result) string {
 	f := r.FirstFinding()
 	text := f.Summary()
 	if len(f.Evidence) > 0 {
@@ -136,7 +137,7 @@ func why(r judge.Result) string {
 }
 
 // whyOfficially returns the reason why Maelstrom would not accept a test.
-func whyOfficially(r judge.Result) string {
+func whyOfficially(r store.Result) string {
 	switch {
 	case r.Checked.Official.Verdict == checker.Valid && len(r.OfficialReasons) > 0 &&
 		r.Checked.Strict.Verdict != checker.Valid:
@@ -151,18 +152,18 @@ func whyOfficially(r judge.Result) string {
 func (s score) passed() bool { return s.err == nil && s.checks().Passed() }
 
 // isWorseStrictly reports whether the strict rules give a test a worse verdict than Maelstrom's.
-func isWorseStrictly(r judge.Result) bool {
+func isWorseStrictly(r store.Result) bool {
 	return checker.Worse(gradedVerdict(r), r.Strict) != gradedVerdict(r)
 }
 
 // strictly returns the first test for which isWorseStrictly holds.
-func (s score) strictly() (judge.Result, bool) {
+func (s score) strictly() (store.Result, bool) {
 	for _, r := range s.results {
 		if isWorseStrictly(r) {
 			return r, true
 		}
 	}
-	return judge.Result{}, false
+	return store.Result{}, false
 }
 
 // verdict returns the worst verdict of the tests, or invalid if a target was missed.
@@ -192,7 +193,7 @@ func (s score) headline() string {
 	case s.verdict() == checker.Valid:
 	case s.passed():
 		state += " by the strict rules"
-	case !slices.ContainsFunc(s.results, func(r judge.Result) bool { return !accepted(r) }):
+	case !slices.ContainsFunc(s.results, func(r store.Result) bool { return !accepted(r) }):
 		state += ": not all targets are met"
 	}
 	return fmt.Sprintf("Challenge %s, %s: %s\n", s.name, s.about, state)
@@ -236,7 +237,7 @@ func (s score) card(brief bool) string {
 }
 
 // whyStrictly returns the reason why the strict rules do not accept a test.
-func whyStrictly(r judge.Result) string {
+func whyStrictly(r store.Result) string {
 	if r.Verdict == checker.Valid && len(r.Reasons) > 0 { // with --maelstrom-quirks
 		return r.Reasons[0]
 	}
@@ -273,9 +274,9 @@ func (s score) summary() string {
 
 // failedVerdict returns the verdict of a challenge that is not passed. Its targets rest on timing,
 // so it is unknown if the machine was too busy and no test is invalid.
-func failedVerdict(results []judge.Result) checker.Verdict {
-	busy := func(r judge.Result) bool { return r.Busy != "" }
-	invalid := func(r judge.Result) bool { return r.Verdict == checker.Invalid }
+func failedVerdict(results []store.Result) checker.Verdict {
+	busy := func(r store.Result) bool { return r.Busy != "" }
+	invalid := func(r store.Result) bool { return r.Verdict == checker.Invalid }
 	if slices.ContainsFunc(results, busy) && !slices.ContainsFunc(results, invalid) {
 		return checker.Unknown
 	}

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"maelraft/maelstrom/workbench/internal/course"
-	"maelraft/maelstrom/workbench/internal/judge"
+	"maelraft/maelstrom/workbench/internal/store"
 	"maelraft/maelstrom/workbench/internal/subject"
 	"maelraft/maelstrom/workbench/report"
 )
@@ -20,7 +20,7 @@ func showGrade(s course.Stage, test course.Test, page report.Story) report.Story
 		return page
 	}
 	missed := firstMissed(checks, s.Hints(checks, *r))
-	missed.Verdict = failedVerdict([]judge.Result{{Result: *r}})
+	missed.Verdict = failedVerdict([]store.Result{{Result: *r}})
 	if r.Verdict == missed.Verdict && len(r.Findings) > 0 {
 		r.Findings = slices.Clone(r.Findings)
 		if first := &r.Findings[0]; first.Advice == "" {

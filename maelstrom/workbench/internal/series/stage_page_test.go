@@ -7,8 +7,8 @@ import (
 
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/internal/course"
-	"maelraft/maelstrom/workbench/internal/judge"
 	"maelraft/maelstrom/workbench/internal/options"
+	"maelraft/maelstrom/workbench/internal/store"
 	"maelraft/maelstrom/workbench/report"
 )
 
@@ -17,7 +17,7 @@ func TestPageOfAFailedStageHasItsVerdictAndHint(t *testing.T) {
 	for _, verdict := range []checker.Verdict{checker.Valid, checker.Unknown, checker.Invalid} {
 		var page report.Story
 		x := challengeRunner{opts: plain()}
-		x.run = func(_ context.Context, o options.Request, _ io.Writer) (r judge.Result, _ error) {
+		x.run = func(_ context.Context, o options.Request, _ io.Writer) (r store.Result, _ error) {
 			r.Scenarios = []report.Scenario{{Name: "split-vote", Unreadable: "no term"}}
 			r.Conclude(report.CausesOf([]string{"no scenario was reached"}, verdict, verdict))
 			page = o.Added.Narrate(report.Story{Result: r.Result})

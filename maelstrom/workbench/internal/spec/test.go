@@ -24,9 +24,6 @@ type Test struct {
 	Rules  Rules
 	Output Output
 	Caller Caller
-	// AsMaelstrom selects the official tool's launcher, phases, statistics, output and store. A
-	// busy machine then excuses nothing, and the user cannot turn off Rules.Quirks.
-	AsMaelstrom bool
 }
 
 // Nodes describes the nodes under test.
@@ -45,6 +42,8 @@ type Nodes struct {
 	// Watch makes the bench poll the nodes for their status. With Probe, it does so only if a
 	// throwaway node answers.
 	Watch, Probe bool
+	// MaelstromLauncher starts Bin as Maelstrom does; see process.MaelstromProgram.
+	MaelstromLauncher bool
 }
 
 // Load describes what the clients do.
@@ -61,6 +60,8 @@ type Load struct {
 	Reusable     bool                // a client is reused after an unknown outcome
 	Ends         bool                // Maelstrom also runs final operations, and counts messages
 	Scenarios    []scenario.Scenario // if there are any, they replace the random operations
+	// MaelstromPhases schedules the load and the final operations as Maelstrom does.
+	MaelstromPhases bool
 }
 
 // Faults describes the network and the nemesis.
@@ -92,6 +93,11 @@ type Rules struct {
 	Quirks, Raft bool
 	LeastOK      float64 // the fraction of operations that must be ok
 	SafetyOnly   bool    // the nodes need not serve any request
+
+	// Maelstrom's own rules differ in these points.
+	CountsFinals      bool // LeastOK is a fraction of all operations, not only of the load's
+	AcceptsEmpty      bool // only the checker may object to a history without operations
+	IgnoresStarvation bool // a busy machine excuses nothing
 }
 
 // Output describes what a test prints and stores.
@@ -100,6 +106,8 @@ type Output struct {
 	Quiet, LogStderr, LogNetSend, LogNetRecv bool
 	LogLimit                                 int64 // in bytes
 	MessagesLimit                            int   // in MiB; 0 keeps no messages
+	// AsMaelstrom selects the output and the store of the official tool.
+	AsMaelstrom bool
 	// Header opens the output and the report. A terminal gets BriefHeader.
 	Header, BriefHeader Header
 	// Warnings describes suspect arguments for the nodes, which may name the store once it exists.

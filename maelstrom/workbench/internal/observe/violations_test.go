@@ -1,4 +1,4 @@
-package judge
+package observe
 
 import (
 	"strings"
@@ -15,8 +15,8 @@ func TestFrequentViolationDoesNotHideARareOne(t *testing.T) {
 	}
 	huge := protocol.Fault{Why: strings.Repeat("x", 1<<16), Asks: protocol.AskDest}
 	log.Add(huge.By("n0", []byte(huge.Why)))
-	kept, count := log.all()
-	first := log.firstOfEachRule(kept)
+	kept, count := log.Kept(), log.Total()
+	first := log.FirstOfEachRule()
 	if count != 1001 || len(kept) != maxViolations+1 || len(first) != 2 {
 		t.Fatalf("%d of %d violations kept, of %d rules", len(kept), count, len(first))
 	}

@@ -1,4 +1,4 @@
-package run
+package jepsenstore
 
 import (
 	"fmt"
@@ -14,7 +14,7 @@ func TestRuledOutModels(t *testing.T) {
 		"G2-item G-single-item-realtime": "[repeatable-read strong-snapshot-isolation] " +
 			"[serializable strong-session-serializable strong-serializable]",
 	} {
-		if got := fmt.Sprint(ruledOutModels(strings.Fields(anomalies))); got != want {
+		if got := fmt.Sprint(RuledOutModels(strings.Fields(anomalies))); got != want {
 			t.Errorf("%s rules out %s, want %s", anomalies, got, want)
 		}
 	}

@@ -1,4 +1,4 @@
-package judge
+package store
 
 import (
 	"fmt"
@@ -7,11 +7,7 @@ import (
 	"strings"
 
 	"maelraft/maelstrom/workbench/checker"
-	"maelraft/maelstrom/workbench/figures"
-	"maelraft/maelstrom/workbench/history"
 	"maelraft/maelstrom/workbench/internal/spec"
-	"maelraft/maelstrom/workbench/internal/store"
-	"maelraft/maelstrom/workbench/protocol"
 	"maelraft/maelstrom/workbench/report"
 )
 
@@ -38,30 +34,15 @@ func (r Result) Answer() report.Answer {
 		besides := r.Causes.Besides(r.FirstFinding(), r.Quirks)
 		a.Notes = slices.Concat(r.Unserved.TimeoutNotes(), besides, a.Notes)
 	}
-	if r.Test.AsMaelstrom {
-		a.Notes = withoutQuirksFlag(a.Notes, r.Violations)
-	}
 	a.Repeat = r.Test.Caller.Program.Pasteable(r.Command)
 	return a
-}
-
-// withoutQuirksFlag describes the mild violations in the notes like the others. Their own text
-// offers --maelstrom-quirks, which maelstrom test refuses.
-func withoutQuirksFlag(notes []string, violations []*protocol.Violation) []string {
-	for _, v := range violations {
-		plain := *v
-		plain.Mild = false
-		for i := range notes {
-			notes[i] = strings.ReplaceAll(notes[i], v.Error(), plain.Error())
-		}
-	}
-	return notes
 }
 
 // AnswerWithoutVerdict returns the block that ends the output of a test that an error has aborted.
 func (r Result) AnswerWithoutVerdict() report.Answer {
 	a := r.Answer()
-	a.Verdict, a.Scope, a.Notes = "", "", r.Faults.GuessNotes()
+	a.Verdict, a.Scope = "", ""
+	a.Notes = r.Faults.GuessNotes()
 	if len(r.Reasons) > 1 { // the first is the error
 		a.Notes = append(a.Notes, r.Reasons[1:]...)
 	}
@@ -71,28 +52,6 @@ func (r Result) AnswerWithoutVerdict() report.Answer {
 		a.Notes = append(a.Notes,
 			fmt.Sprintf("Before that, node %s broke the protocol: %s.", v.Node, v.Why))
 	}
-	a.Notes = append(a.Notes, "Node logs (stderr): "+filepath.Join(r.Store, store.LogsDir))
+	a.Notes = append(a.Notes, "Node logs (stderr): "+filepath.Join(r.Store, LogsDir))
 	return a
-}
-
-// Worst returns the first element whose finding no other outranks. all must not be empty.
-func Worst[T any](all []T, finding func(T) report.Finding) T {
-	found := all[0]
-	for _, one := range all[1:] {
-		if finding(one).Outranks(finding(found)) {
-			found = one
-		}
-	}
-	return found
-}
-
-// CountUnserved counts the requests that the nodes did not serve. It leaves out the operations that
-// the bench itself has ended.
-func CountUnserved(h *history.History) figures.Unserved {
-	if h.Foreign { // in other tests, a failure without an error may be a result
-		return figures.Unserved{}
-	}
-	return figures.CountUnserved(slices.DeleteFunc(slices.Clone(h.Ops), func(o *history.Op) bool {
-		return o.Entry().F == crash || o.Code == history.Stopped
-	}))
 }

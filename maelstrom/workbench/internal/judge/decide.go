@@ -1,0 +1,113 @@
+package judge
+
+import (
+	"cmp"
+	"slices"
+
+	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/internal/subject"
+	"maelraft/maelstrom/workbench/report"
+)
+
+// decide excuses, merges and sorts the causes that the rules have found. An excuse turns "invalid"
+// into "unknown". There are two: the nodes lacked time (busy.go), or the faults may have allowed no
+// request to succeed (denied.go). decide reports whether the first has applied.
+//
+// mayBeSlow is false if slowness has been ruled out, so that a busy machine excuses nothing.
+func (e *Evidence) decide(found []cause, mayBeSlow bool) (_ report.Causes, lackedTime bool) {
+	all := slices.Clone(found)
+	for i, c := range all {
+		if c.isInvalid() && e.lackedTimeFor(c, mayBeSlow) {
+			all[i].Official = atMostUnknown(c.Official)
+			all[i].Strict = atMostUnknown(c.Strict)
+			lackedTime = true
+		}
+	}
+	if slices.ContainsFunc(all, saysNothingSucceeded) && e.excusesFailures() {
+		for i, c := range all {
+			if saysNothingSucceeded(c) {
+				all[i].Strict = checker.Unknown
+			}
+		}
+		all = append(all, e.denial()...)
+	}
+	all = merge(append(all, e.busyMachine(reported(all), lackedTime)...))
+	slices.SortStableFunc(all, func(a, b cause) int { return cmp.Compare(a.rank, b.rank) })
+	return reported(all), lackedTime
+}
+
+func (c cause) isInvalid() bool { return checker.Worse(c.Official, c.Strict) == checker.Invalid }
+
+func atMostUnknown(v checker.Verdict) checker.Verdict {
+	if v == checker.Invalid {
+		return checker.Unknown
+	}
+	return v
+}
+
+// reported returns the causes as a result has them.
+func reported(all []cause) (plain report.Causes) {
+	for _, c := range all {
+		plain = append(plain, c.Cause)
+	}
+	return plain
+}
+
+// Merge returns the causes that affect a verdict, with equal ones merged.
+func Merge(plain ...report.Cause) report.Causes {
+	var all []cause
+	for _, c := range plain {
+		all = append(all, cause{Cause: c})
+	}
+	return reported(merge(all))
+}
+
+// merge implements Merge. The first of equal causes remains, with the worst of their verdicts.
+func merge(all []cause) (merged []cause) {
+	for _, c := range all {
+		if c.isRecorded && slices.ContainsFunc(merged, c.isFoundAgainAs) {
+			continue
+		}
+		if i := slices.IndexFunc(merged, c.isSame); i >= 0 {
+			merged[i].Official = checker.Worse(merged[i].Official, c.Official)
+			merged[i].Strict = checker.Worse(merged[i].Strict, c.Strict)
+		} else if checker.Worse(c.Official, c.Strict) != checker.Valid {
+			merged = append(merged, c)
+		}
+	}
+	return merged
+}
+
+// isSame reports whether a cause counts the same thing as an earlier one, or else repeats its
+// sentence about one subject. Both checks may find a cause, and so may a stored run and its check.
+// A merge changes neither verdict of the test.
+func (c cause) isSame(earlier cause) bool {
+	one, other := subjectOf(earlier.Cause), subjectOf(c.Cause)
+	switch {
+	case one.Count > 0:
+		return one.Name == other.Name && one.Count == other.Count
+	case one.Kind != "" && other.Kind != "" && one != other:
+		return false
+	}
+	return earlier.Text == c.Text
+}
+
+// isFoundAgainAs reports whether the check has found a recorded cause again, in whatever words.
+func (c cause) isFoundAgainAs(found cause) bool {
+	sameVerdicts := found.Official == c.Official && found.Strict == c.Strict
+	return !found.isRecorded && sameVerdicts && found.Subject == c.Subject
+}
+
+// subjectOf returns the subject of a cause, which a stored run of an earlier release may lack.
+func subjectOf(c report.Cause) subject.Subject { return c.Subject.OrReleased(c.Anomaly, c.Text) }
+
+// Worst returns the first element whose finding no other outranks. all must not be empty.
+func Worst[T any](all []T, finding func(T) report.Finding) T {
+	found := all[0]
+	for _, one := range all[1:] {
+		if finding(one).Outranks(finding(found)) {
+			found = one
+		}
+	}
+	return found
+}

@@ -1,0 +1,97 @@
+package judge
+
+import (
+	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/internal/subject"
+	"maelraft/maelstrom/workbench/report"
+)
+
+// rules lists all that can make a test invalid or unknown. The excuses in decide.go can then turn
+// "invalid" into "unknown". Causes of one rank keep the order of this table.
+//
+// To add a rule, write a function that returns its causes and changes nothing, and add its row.
+// maelraft check applies it too, to evidence that has little more than the history.
+var rules = []func(*Evidence) []cause{
+	strictAnomalies,   // strictly invalid, or unknown if the checker cannot decide
+	officialAnomalies, // the same, for the official verdict
+	changedCourse,     // officially unknown
+	noSuccess,         // invalid, or unknown without any operation
+	noScenarioReached, // unknown
+	missedFault,       // unknown
+	stopped,           // unknown
+	lowAvailability,   // invalid
+	muteNode,          // strictly invalid, or unknown if the machine had no idle CPU time
+	violations,        // strictly invalid
+	failure,           // unknown
+	outage,            // strictly invalid
+	unservedFinals,    // strictly invalid
+	brokenRaft,        // invalid, or unknown if the messages do not suffice
+	leniencies,        // officially unknown
+	recordedCauses,    // whatever a stored run has recorded
+	crashedJepsenRun,  // unknown
+	incompleteHistory, // unknown
+}
+
+// applyRules returns the causes that the rules find.
+func (e *Evidence) applyRules() (found []cause) {
+	for _, rule := range rules {
+		found = append(found, rule(e)...)
+	}
+	return found
+}
+
+// cause is a reason for a verdict, with what decide needs to know about it. Its Op may name the
+// operation that shows it best.
+type cause struct {
+	report.Cause
+	rank       rank
+	timing     timing
+	isRecorded bool // a stored run has decided the cause already
+}
+
+// rank orders the causes of one severity. A cause that may explain others precedes them.
+type rank int
+
+const (
+	rankBusy     rank = iota - 7 // a busy machine that has excused another cause
+	rankCrash                    // of a run of Jepsen
+	rankEnding                   // an error that ended the test, or a line that the bench rejected
+	rankStop                     // by the user
+	rankDenial                   // faults that have excused another cause
+	rankStrict                   // an anomaly of the strict check
+	rankOfficial                 // an anomaly of the official check
+	rankOrdinary                 // the zero value
+	rankLeniency
+)
+
+// timing says whether a cause rests on timing: a correct node also has it if it lacked time.
+type timing int
+
+const (
+	anySpeed    timing = iota // the cause counts on any machine
+	loadInTime                // the nodes must have had the time to reply during the load
+	endInTime                 // they must have had the time to reply after the load
+	convergence               // the same, and no error must have cut the test short
+)
+
+// testRule returns the subject for a rule of a test. results.json stores the name.
+func testRule(name string) subject.Subject { return subject.Of(subject.Test, name) }
+
+// forBoth returns a cause of both verdicts.
+func forBoth(about subject.Subject, v checker.Verdict, text string) cause {
+	return cause{Cause: report.Cause{Subject: about, Text: text, Official: v, Strict: v}}
+}
+
+// forOfficial returns the cause for a rule that only Maelstrom has.
+func forOfficial(about subject.Subject, v checker.Verdict, text string) cause {
+	c := forBoth(about, v, text)
+	c.Strict = checker.Valid
+	return c
+}
+
+// forStrict returns the cause for a rule that Maelstrom does not have.
+func forStrict(about subject.Subject, v checker.Verdict, text string) cause {
+	c := forBoth(about, v, text)
+	c.Official = checker.Valid
+	return c
+}
