@@ -1,6 +1,6 @@
 // Command guards drops each condition of the Raft packages, the node's request path and the bench's
-// checkers in turn, and checks that a test of make test then fails, or that a list gives a reason
-// why none does. README.md shows its use.
+// checkers and judge in turn, and checks that a test of make test then fails, or that a list gives
+// a reason why none does. README.md shows its use.
 package main
 
 import (
@@ -40,7 +40,11 @@ var judges = map[string][]string{
 	checkers + "logs":      {checkers + "logs", workloads + "kafka"},
 	checkers + "registers": {checkers + "registers", workloads + "linkv"},
 	checkers + "sets":      {checkers + "sets", workloads + "gset", workloads + "broadcast"},
+
+	judge: {judge},
 }
+
+const judge = "maelstrom/workbench/internal/judge"
 
 const checkers, workloads = "maelstrom/workbench/checker/", "maelstrom/workbench/workload/"
 
