@@ -62,9 +62,8 @@ func (e *Evidence) lackedTimeIn(p observe.Phase, mayBeSlow bool) bool {
 // lackedTimeFor reports whether a lack of time excuses a cause.
 func (e *Evidence) lackedTimeFor(c cause, mayBeSlow bool) bool {
 	if run := e.stored.Run; run != nil {
-		// A test that was aborted lacks the final phase that checkers expect.
-		wasLate := run.Excused && c.timing == convergence
-		return wasLate || run.WasAborted()
+		wasLate := run.Excused && c.timing != anySpeed // the run does not record in which phase
+		return wasLate || run.WasAborted()             // it then lacks the final phase
 	}
 	switch c.timing {
 	case loadInTime:

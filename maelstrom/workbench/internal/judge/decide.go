@@ -10,8 +10,10 @@ import (
 )
 
 // decide excuses, merges and sorts the causes that the rules have found. An excuse turns "invalid"
-// into "unknown". There are two: the nodes lacked time (busy.go), or the faults may have allowed no
-// request to succeed (denied.go). decide reports whether the first has applied.
+// into "unknown". There are two kinds, and decide reports whether the first has applied:
+//
+//   - The nodes lacked time, because the machine was starved or the test was cut short (busy.go).
+//   - The faults, or a file's missing end, may be why nothing succeeded (denied.go).
 //
 // mayBeSlow is false if slowness has been ruled out, so that a busy machine excuses nothing.
 func (e *Evidence) decide(found []cause, mayBeSlow bool) (_ report.Causes, lackedTime bool) {

@@ -6,6 +6,6 @@
 // excuses, merges and sorts the causes. [Evidence.Judge] takes a live test through both steps, and
 // [Stored.Causes] a history from a file. Two kinds of run need only a few of the rules:
 //
-//   - [Evidence.GiveUp] takes a test that an error has ended, which is always unknown.
+//   - [Evidence.GiveUp] takes a test that an error leaves without a verdict, and so unknown.
 //   - [Played] takes a schedule that has been played in virtual time.
 package judge

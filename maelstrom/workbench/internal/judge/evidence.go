@@ -56,8 +56,8 @@ func (e *Evidence) complete(checked checker.Result) {
 	}
 }
 
-// load returns the load as the rules on availability see it. They get no operations from a file, or
-// from a test in which the nodes need not serve any.
+// load returns the load in which the nodes had to serve requests. That is empty for a file, and for
+// a test in which the nodes need not serve any.
 func (e *Evidence) load() *figures.Facts {
 	if e.isFile || e.Test.Rules.SafetyOnly {
 		return &figures.Facts{}

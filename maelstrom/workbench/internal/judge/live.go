@@ -14,7 +14,7 @@ import (
 )
 
 // Judge adds the verdicts, their causes and the findings to r, which has the run's measurements.
-// checked is the result of [Check].
+// checked is the result of [Check]. Call Judge or GiveUp only once.
 func (e *Evidence) Judge(r *report.Result, checked checker.Result) {
 	e.complete(checked)
 	e.summarize(r)

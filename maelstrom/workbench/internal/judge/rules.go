@@ -6,8 +6,8 @@ import (
 	"maelraft/maelstrom/workbench/report"
 )
 
-// rules lists all that can make a test invalid or unknown. The excuses in decide.go can then turn
-// "invalid" into "unknown". Causes of one rank keep the order of this table.
+// rules lists all that can make a test invalid or unknown, except in GiveUp and Played. The excuses
+// in decide.go can then turn "invalid" into "unknown". Causes of one rank keep this order.
 //
 // To add a rule, write a function that returns its causes and changes nothing, and add its row.
 // maelraft check applies it too, to evidence that has little more than the history.
@@ -19,7 +19,7 @@ var rules = []func(*Evidence) []cause{
 	noScenarioReached, // unknown
 	missedFault,       // unknown
 	stopped,           // unknown
-	lowAvailability,   // invalid
+	lowAvailability,   // invalid, for one verdict or both
 	muteNode,          // strictly invalid, or unknown if the machine had no idle CPU time
 	violations,        // strictly invalid
 	failure,           // unknown
@@ -40,8 +40,8 @@ func (e *Evidence) applyRules() (found []cause) {
 	return found
 }
 
-// cause is a reason for a verdict, with what decide needs to know about it. Its Op may name the
-// operation that shows it best.
+// cause is a reason for a verdict, with what decide needs to know about it. Its Op may be the
+// operation that shows it best; the diagnosis then quotes that operation's messages.
 type cause struct {
 	report.Cause
 	rank       rank

@@ -215,8 +215,8 @@ func notOK(ops []*history.Op) []*history.Op {
 }
 
 // mostTelling returns the operation that best shows why operations did not succeed: the first with
-// a malformed reply, otherwise the first with the most frequent error. It returns nil if all have
-// succeeded.
+// a malformed reply, otherwise the first with the most frequent error. It returns nil if only
+// planned crashes have failed, or none.
 func mostTelling(ops []*history.Op) (telling *history.Op) {
 	failed := slices.DeleteFunc(notOK(ops), isPlannedCrash)
 	counts := map[history.Code]int{}

@@ -117,6 +117,17 @@ func TestRulesForAStoredRun(t *testing.T) {
 	})
 }
 
+func TestExcuseOfAStoredRunCoversEveryTiming(t *testing.T) {
+	t.Parallel()
+	e := &Evidence{isFile: true, stored: runOf()}
+	e.stored.Run.Excused = true
+	for _, timing := range []timing{anySpeed, loadInTime, endInTime, convergence} {
+		if e.lackedTimeFor(cause{timing: timing}, true) != (timing != anySpeed) {
+			t.Errorf("timing %d", timing)
+		}
+	}
+}
+
 // releasedRun returns the directory of a run that has only reasons, as releases 1 to 3 stored them.
 func releasedRun(verdict checker.Verdict, reasons ...string) Stored {
 	return Stored{Run: &resultfile.Run{Official: verdict, Strict: verdict, Reasons: reasons}}

@@ -97,7 +97,7 @@ type Rules struct {
 	// Maelstrom's own rules differ in these points.
 	CountsFinals      bool // LeastOK is a fraction of all operations, not only of the load's
 	AcceptsEmpty      bool // only the checker may object to a history without operations
-	IgnoresStarvation bool // a busy machine excuses nothing
+	IgnoresStarvation bool // starvation of the machine excuses nothing
 }
 
 // Output describes what a test prints and stores.
