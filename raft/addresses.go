@@ -22,7 +22,8 @@ func withAddresses(g Configuration, addresses map[NodeID]string) Configuration {
 	maps.Copy(all, g.Addresses)
 	maps.Copy(all, addresses)
 	maps.DeleteFunc(all, func(id NodeID, _ string) bool { return !g.Member(id) })
-	if g.Addresses = all; len(all) == 0 {
+	g.Addresses = all
+	if len(all) == 0 {
 		g.Addresses = nil
 	}
 	return g

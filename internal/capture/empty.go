@@ -68,7 +68,8 @@ func (e *EmptyCheck) NoteChange() {
 // ForSnapshot calls begin, whose capture is to replace the log. It reports whether the running
 // machine has rejected zero bytes meanwhile, which may have damaged its state.
 func (e *EmptyCheck) ForSnapshot(isOverdue bool, begin func()) (mayBeDamaged bool) {
-	if e.purpose = forSnapshot; isOverdue {
+	e.purpose = forSnapshot
+	if isOverdue {
 		e.purpose = forOverdueSnapshot
 	}
 	defer func() { e.purpose, e.mayBeDamaged = forCopy, false }()
@@ -112,7 +113,8 @@ func (e *EmptyCheck) restoreRunning(running Machine) error {
 	if err == nil && !HasZeroBytes(running) {
 		err = errors.New("the snapshot has zero bytes, from which Restore makes another state")
 	}
-	if e.mayBeDamaged = err != nil; err == nil {
+	e.mayBeDamaged = err != nil
+	if err == nil {
 		e.logAcceptance()
 	}
 	return err

@@ -86,7 +86,8 @@ func (all *Spills) Yield(wholly bool) (moved bool) {
 			return p.files.Load() > 0 && isSameDisk(p.dir, s.places[0].dir)
 		})
 		for first >= 0 && s.vacate(first) {
-			if moved = true; !wholly {
+			moved = true
+			if !wholly {
 				return true
 			}
 		}

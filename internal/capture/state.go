@@ -35,7 +35,8 @@ type State struct {
 }
 
 func (c *State) setStream(stream func(io.Writer) error) {
-	if c.stream = stream; stream == nil {
+	c.stream = stream
+	if stream == nil {
 		c.err = errNoFunction
 	}
 }

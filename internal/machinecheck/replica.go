@@ -132,7 +132,8 @@ func (r *replica[C, R]) recordSnapshot(o observation) {
 	if o.snapshot == "" {
 		r.later(func() {
 			r.renew()
-			if r.calling = "Restore"; r.machine.Restore([]byte{}) != nil {
+			r.calling = "Restore"
+			if r.machine.Restore([]byte{}) != nil {
 				panic(r.finding("Snapshot returns no bytes", causeEmpty))
 			}
 		})

@@ -71,7 +71,8 @@ func (cfg *config) openDirectory(d directory, through []string, place int) (err 
 	if err != nil {
 		return err
 	}
-	if cfg.place = place; place < 0 {
+	cfg.place = place
+	if place < 0 {
 		cfg.place = cfg.identity.Place
 	}
 	if cfg.awaitsLog = d.hasLog && cfg.lineage != nil; cfg.awaitsLog {

@@ -126,7 +126,8 @@ func (m *member) setFaults(f Faults) {
 	if active.expiry != nil {
 		active.expiry.Stop()
 	}
-	if version := active.version; f.ForMS > 0 {
+	version := active.version
+	if f.ForMS > 0 {
 		active.expiry = time.AfterFunc(time.Duration(f.ForMS)*time.Millisecond, func() {
 			active.mu.Lock()
 			defer active.mu.Unlock()

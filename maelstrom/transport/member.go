@@ -144,7 +144,8 @@ func (m *member) serve(ctx context.Context, l net.Listener, up func()) error {
 		stopServices = start(alive, m.services.run)
 	}
 	stopNode := start(alive, func(ctx context.Context) {
-		if err := m.runNode(ctx, up); ctx.Err() == nil {
+		err := m.runNode(ctx, up)
+		if ctx.Err() == nil {
 			fail(err)
 		}
 	})

@@ -66,7 +66,8 @@ func (s *services) run(ctx context.Context) {
 	if s.whyUnavailable() != "" {
 		return
 	}
-	if err := s.runNode(ctx, started); ctx.Err() == nil {
+	err := s.runNode(ctx, started)
+	if ctx.Err() == nil {
 		s.disable(err)
 	}
 }

@@ -111,7 +111,8 @@ func (d *Driver[C, R]) sum(c captured) (StateHash, error) {
 	start, h := time.Now(), sha256.New()
 	w := bufio.NewWriterSize(h, streamBuffer)
 	err := cmp.Or(c.write(capture.Stoppable(w, d.stopping)), w.Flush())
-	if d.replica.health.backupEnded(err); err != nil {
+	d.replica.health.backupEnded(err)
+	if err != nil {
 		return StateHash{}, err
 	}
 	if d.isStopping() {

@@ -74,7 +74,8 @@ func (r *Replica[C, R]) watchSize(settings raft.Settings, stored int64) {
 
 // resetPeak must be called when the state is that of a snapshot.
 func (w *sizeWatch) resetPeak() {
-	if w.needsPeak = false; w.sized != nil {
+	w.needsPeak = false
+	if w.sized != nil {
 		w.peak = w.sized.Charged()
 		w.knows.Store(w.peak >= 0)
 	}

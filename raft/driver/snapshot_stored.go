@@ -328,7 +328,8 @@ func (r *Replica[C, R]) settleSnapshots() error {
 	}
 	s.closeUnused()
 	err := s.failure
-	if s.failure = nil; err != nil {
+	s.failure = nil
+	if err != nil {
 		r.fail(err)
 	}
 	return err

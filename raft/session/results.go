@@ -71,7 +71,8 @@ func (r *rawResult) UnmarshalJSON(text []byte) error {
 func decodeResults[R comparable](r *reader) (results []stored[R]) {
 	for range r.items {
 		var result stored[R]
-		if text := r.bytes(r.number()); r.err == nil {
+		text := r.bytes(r.number())
+		if r.err == nil {
 			result, r.err = restoreResult[R](text)
 		}
 		results = append(results, result)

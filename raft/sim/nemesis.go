@@ -162,7 +162,8 @@ func (c *Cluster[C, R]) changePartition(shapes Faults, rng *rand.Rand) {
 	if rng.IntN(3) > 0 {
 		c.Heal()
 	}
-	if of := (shapes & partitionShapes).each(); rng.IntN(3) > 0 {
+	of := (shapes & partitionShapes).each()
+	if rng.IntN(3) > 0 {
 		c.partition(of[rng.IntN(len(of))], rng)
 	}
 }

@@ -146,7 +146,8 @@ func Draw(seed uint64, span time.Duration, with, without Faults) Swarm {
 func DrawFrom(kinds Faults, seed uint64, span time.Duration, with, without Faults) Swarm {
 	rng := rand.New(rand.NewPCG(seed, streamDraw))
 	faults := Faults(rng.Uint64()) & kinds
-	if few := Faults(rng.Uint64()); rng.IntN(2) == 0 {
+	few := Faults(rng.Uint64())
+	if rng.IntN(2) == 0 {
 		faults &= few
 	}
 	s := Swarm{

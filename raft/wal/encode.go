@@ -308,7 +308,8 @@ func parseEntry(p *parser, index raft.Index) (raft.Entry, error) {
 	} else if len(text) > 0 {
 		p := newParser(text)
 		g := p.configuration(index)
-		if e.Config = &g; len(p.rest) > 0 {
+		e.Config = &g
+		if len(p.rest) > 0 {
 			e.Request = p.request()
 			e.Command = bytes.Clone(p.rest)
 		}

@@ -163,7 +163,8 @@ func (c *contents) classifyTail(f View, path string, why error) error {
 			return false
 		}
 		if p := newParser(body); p.kind() == kindBatch {
-			if s := p.state(c.version); !p.bad {
+			s := p.state(c.version)
+			if !p.bad {
 				c.rescued = c.rescued.join(s)
 			}
 		}

@@ -106,7 +106,8 @@ func (s *Storage) giveUp(d *draft, spooled bool, cause error) {
 	st := d.snapshot.Stored.(*stored)
 	st.writing.Lock()
 	defer st.writing.Unlock()
-	if st.draft = d; st.closed {
+	st.draft = d
+	if st.closed {
 		st.draft = nil
 		s.discard(d)
 	}

@@ -59,7 +59,8 @@ func (n *Node) parseChange(r *request) (changeRequest, error) {
 	c := changeRequest{kind: raft.ChangeKind(r.typ)}
 	switch {
 	case r.typ == backend.TypeTransfer:
-		if c.kind = raft.Lead; f.Get("node") != nil {
+		c.kind = raft.Lead
+		if f.Get("node") != nil {
 			c.nodes = []string{f.Name("node")}
 		}
 	case c.kind == raft.Replace:

@@ -228,7 +228,8 @@ func (h *handle) writeAt(b []byte, at int) (int, error) {
 		return 0, ErrCrash
 	}
 	n, err := h.d.step(Write)
-	if n = min(n, len(b)); err == nil || h.d.down {
+	n = min(n, len(b))
+	if err == nil || h.d.down {
 		n = len(b)
 	}
 	if n > 0 {

@@ -120,7 +120,8 @@ func (e explainingConn) Read(p []byte) (int, error) {
 
 func (e explainingConn) Write(p []byte) (int, error) {
 	n, err := e.Conn.Write(p)
-	if rejection := CertificateError(""); err != nil {
+	if err != nil {
+		var rejection CertificateError
 		if _, readErr := e.Read(make([]byte, 1)); errors.As(readErr, &rejection) {
 			err = rejection
 		}

@@ -67,7 +67,8 @@ func parseOperation(
 	case kv.CAS:
 		c.From, c.To = value("from"), value("to")
 		create := string(field("create_if_not_exists"))
-		if c.CreateIfNotExists = create == "true"; create != "true" && create != "false" && create != "" {
+		c.CreateIfNotExists = create == "true"
+		if create != "true" && create != "false" && create != "" {
 			return c, fmt.Errorf("field %q is neither true nor false", "create_if_not_exists")
 		}
 	default:

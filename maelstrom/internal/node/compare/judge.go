@@ -107,7 +107,8 @@ func (r round) judgeMember(a memberAnswer) backend.Compared {
 	case r.hashes() == 1:
 		m.Reason = "no other member has given a hash"
 	case isMajority:
-		if m.Verdict = backend.Same; r.After > 0 {
+		m.Verdict = backend.Same
+		if r.After > 0 {
 			m.Reason = fmt.Sprintf("without the stored replies up to index %d", r.After)
 		}
 	case r.count(func(b Answer) bool { return b.Hash != a.Hash && b.Build == a.Build }) > 0:

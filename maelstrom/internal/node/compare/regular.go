@@ -175,7 +175,8 @@ func (c *Comparer) timeCapture(ctx context.Context, poll round) bool {
 		return !a.MayBlock || a.ID == c.self
 	})
 	member := c.self
-	if c.regular.trials++; len(followers) > 0 {
+	c.regular.trials++
+	if len(followers) > 0 {
 		member = followers[c.regular.trials%len(followers)].ID
 	}
 	trial, err := c.round(ctx, Request{}, member)

@@ -58,7 +58,8 @@ func (c *coder) boolean(value *bool) {
 	if *value {
 		n = 1
 	}
-	if integer(c, &n); c.decoding {
+	integer(c, &n)
+	if c.decoding {
 		*value = n == 1
 		c.failed = c.failed || n > 1
 	}
@@ -90,7 +91,8 @@ func length[T any](c *coder, values *[]T, limit int) {
 }
 
 func (c *coder) command(value *[]byte) {
-	if length(c, value, math.MaxInt); c.decoding {
+	length(c, value, math.MaxInt)
+	if c.decoding {
 		c.bytes = c.bytes[copy(*value, c.bytes):]
 	} else {
 		c.bytes = append(c.bytes, *value...)
@@ -98,7 +100,8 @@ func (c *coder) command(value *[]byte) {
 }
 
 func (c *coder) node(id *raft.NodeID) {
-	if n := c.size(len(*id)); c.decoding {
+	n := c.size(len(*id))
+	if c.decoding {
 		*id, c.bytes = raft.NodeID(c.bytes[:n]), c.bytes[n:]
 	} else {
 		c.bytes = append(c.bytes, *id...)

@@ -250,7 +250,8 @@ func (s *survey) leader() (name string) {
 		if !o.hasLeader() || name != "" && o.Status.Term <= term {
 			continue
 		}
-		if name, term = o.Status.Leader, o.Status.Term; o.leads() {
+		name, term = o.Status.Leader, o.Status.Term
+		if o.leads() {
 			name = o.Name
 		}
 	}
