@@ -77,7 +77,10 @@ func (t memberTarget) connect(ctx context.Context, list string) (first *transpor
 		return nil, fmt.Errorf("%s: %w", list, err)
 	}
 	for _, r := range remotes {
-		if r.Err == nil && (first == nil || r.Status.Up && !first.Status.Up) {
+		if r.Err != nil {
+			continue
+		}
+		if first == nil || (r.Status.Up && !first.Status.Up) {
 			first = r
 		}
 	}

@@ -48,7 +48,10 @@ func (r *replica) checkCore(m core.Message) error {
 // checkLeader refuses a second leader in the current term (Election Safety, §5.2).
 func (r *replica) checkLeader(m core.Message) error {
 	f := r.Following()
-	if m.Term == 0 || m.Term == r.Term && (r.Leading() != nil || f != nil && f.Leader != "" && f.Leader != m.From) {
+	followsAnother := f != nil && f.Leader != "" && f.Leader != m.From
+	hasAnotherLeader := r.Leading() != nil || followsAnother
+	isSecondLeader := m.Term == r.Term && hasAnotherLeader
+	if m.Term == 0 || isSecondLeader { // term 0 has no leader
 		return fmt.Errorf("a second leader in term %d", m.Term)
 	}
 	return nil

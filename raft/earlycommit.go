@@ -83,7 +83,10 @@ func (r *replica) canSendBeforeSync(b *Batch) bool {
 	// A witness's copy cannot replace the leader's, so the leader must not lose what a witness has.
 	needsSync := func(m Message) bool {
 		request, ok := m.Body.(core.AppendRequest)
-		return !ok || len(request.Entries) > 0 && r.Config.Witness(m.To)
+		if !ok {
+			return true
+		}
+		return len(request.Entries) > 0 && r.Config.Witness(m.To)
 	}
 	if r.Leading() == nil || r.earlyCommit.isOn || len(b.Messages) == 0 {
 		return false

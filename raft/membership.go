@@ -112,7 +112,10 @@ func (r *replica) addAsLearners(ids, witnesses []NodeID, addresses map[NodeID]st
 // still looks caught up.
 func (r *replica) isReadyFor(target *Configuration, newVoters []NodeID) bool {
 	isHealthy := func(id NodeID) bool {
-		return id == r.ID || r.isCaughtUp(id) && !r.awaitsReplyFrom(r.Progress(id))
+		if id == r.ID {
+			return true
+		}
+		return r.isCaughtUp(id) && !r.awaitsReplyFrom(r.Progress(id))
 	}
 	for _, id := range newVoters {
 		if !isHealthy(id) {

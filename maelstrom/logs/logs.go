@@ -50,7 +50,8 @@ func (l *Writer) Logger(level slog.Level) *slog.Logger {
 
 // shorten truncates long values, which may come from a client.
 func shorten(_ []string, a slog.Attr) slog.Attr {
-	if kind := a.Value.Kind(); kind == slog.KindString || kind == slog.KindAny && a.Key != slog.LevelKey {
+	kind := a.Value.Kind()
+	if kind == slog.KindString || (kind == slog.KindAny && a.Key != slog.LevelKey) {
 		if text := a.Value.String(); len(text) > MaxValue {
 			a.Value = slog.StringValue(string(bytes.ToValidUTF8([]byte(text[:MaxValue]), []byte("?"))) + "...")
 		}

@@ -92,8 +92,11 @@ func (c *Core) nextAfterRejection(p *Progress, m AppendReply) Index {
 		// If the rejection is merely delayed, lowering matchIndex costs one extra request.
 		p.Match = min(p.Match, m.Match)
 	}
-	if m.PrevIndex <= p.Match || p.Probing && m.PrevIndex != p.Next-1 {
-		return p.Next
+	if m.PrevIndex <= p.Match {
+		return p.Next // the follower has acknowledged that index since
+	}
+	if p.Probing && m.PrevIndex != p.Next-1 {
+		return p.Next // this is not the reply to the latest probe
 	}
 	p.Probing, p.Paused = true, false
 	c.SendSoon(p)

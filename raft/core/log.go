@@ -38,14 +38,20 @@ func (l *Log) Term(i Index) (Term, bool) {
 // identical up to that index: the Log Matching Property (§5.3). A compacted index matches any term,
 // because its entry is committed, so every leader has the same one.
 func (l *Log) Has(i Index, term Term) bool {
+	if i < l.Base {
+		return true // compacted
+	}
 	own, known := l.Term(i)
-	return known && own == term || i < l.Base
+	return known && own == term
 }
 
 // UpToDate reports whether a log that ends with the given index and term is at least as up to date
 // as this one (§5.4.1).
 func (l *Log) UpToDate(last Index, lastTerm Term) bool {
-	return lastTerm > l.LastTerm() || lastTerm == l.LastTerm() && last >= l.Last()
+	if lastTerm != l.LastTerm() {
+		return lastTerm > l.LastTerm() // the later term wins, whatever the lengths
+	}
+	return last >= l.Last()
 }
 
 // Slice returns the entries in (after, last]. The caller must not modify them.

@@ -52,10 +52,18 @@ func (c *Core) addPeers() {
 // periods".
 func (c *Core) replicate() {
 	for _, p := range c.Peers() {
-		for c.Now-p.SentAt >= c.Heartbeat || c.Log.Last() >= p.Next && c.canSendMore(p) {
+		for c.requestIsDue(p) {
 			c.sendEntries(p)
 		}
 	}
+}
+
+// requestIsDue reports whether the leader must send a request to a peer now.
+func (c *Core) requestIsDue(p *Progress) bool {
+	if c.Now-p.SentAt >= c.Heartbeat {
+		return true // a heartbeat, with or without entries
+	}
+	return c.Log.Last() >= p.Next && c.canSendMore(p)
 }
 
 // sendEntries sends an AppendRequest with the entries from nextIndex on, as many as fit.

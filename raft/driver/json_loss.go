@@ -47,7 +47,8 @@ func hasExactFields(t reflect.Type, depth int) bool {
 		if mayBeOmitted || f.Anonymous || !isExact(f.Type, depth+1) {
 			return false
 		}
-		if slices.Contains(names, f.Name) || name != "" && slices.Contains(names, name) {
+		tagIsTaken := name != "" && slices.Contains(names, name)
+		if slices.Contains(names, f.Name) || tagIsTaken {
 			return false // JSON omits fields whose names conflict
 		}
 		names = append(names, f.Name, name)

@@ -85,7 +85,8 @@ func (q *queue[C, R]) noteRestored(index raft.Index) {
 
 // throttle tells the node whether the queue is full, and repeats that after any progress.
 func (r *Replica[C, R]) throttle() {
-	if full := r.queue.isFull(); full != r.throttled || full && r.queue.progressed.Swap(false) {
+	full := r.queue.isFull()
+	if full != r.throttled || (full && r.queue.progressed.Swap(false)) {
 		r.throttled = full
 		r.Node.Throttle(full)
 	}

@@ -376,7 +376,7 @@ func (w *world) lost(p envelope) bool {
 	v := &w.members[number(p.To)].view
 	switch body := p.Body.(type) {
 	case core.VoteReply:
-		return p.Term < v.Term || p.Term == v.Term && !body.Granted
+		return p.Term < v.Term || (p.Term == v.Term && !body.Granted)
 	case core.StaleReply:
 		return p.Term <= v.Term
 	case raft.NotMember:

@@ -59,7 +59,8 @@ func (r *reader) number() uint64 {
 		last = r.byte()
 	}
 	n, size := binary.Uvarint(r.read[start:])
-	if size <= 0 || size > 1 && last == 0 {
+	isPadded := size > 1 && last == 0
+	if size <= 0 || isPadded {
 		r.fail(errMalformed)
 		return 0
 	}

@@ -263,12 +263,20 @@ func (m *memory[R]) remember(a *answer[R], limits Limits) {
 			m.keep(oldest)
 		}
 	}
-	for m.kept.Len() > limits.Answers || m.kept.Len() > 0 && m.exceedsBytes(limits) {
+	for m.keepsTooMuch(limits) {
 		m.drop(m.kept.Front())
 	}
 	for m.exceedsBytes(limits) {
 		m.forget(m.takeOldest())
 	}
+}
+
+// keepsTooMuch reports whether the oldest answer in m.kept must be evicted.
+func (m *memory[R]) keepsTooMuch(limits Limits) bool {
+	if m.kept.Len() > limits.Answers {
+		return true
+	}
+	return m.kept.Len() > 0 && m.exceedsBytes(limits)
 }
 
 func (m *memory[R]) exceedsBytes(limits Limits) bool {

@@ -152,7 +152,8 @@ func rebuild[R any](forgotten raft.Index, answers []*answer[R], limits Limits) (
 	last := raft.Index(0)
 	for i, a := range answers {
 		twice := restored.byRequest.find(a.request) != nil
-		if twice || a.index <= last || a.index <= forgotten && i >= recent {
+		isRecentButForgotten := a.index <= forgotten && i >= recent
+		if twice || a.index <= last || isRecentButForgotten {
 			return restored, fmt.Errorf("request %d of client %q is out of order", a.id, a.client)
 		}
 		last = a.index

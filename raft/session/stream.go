@@ -56,7 +56,9 @@ type remainder struct {
 
 func (r *remainder) Read(p []byte) (int, error) {
 	n, err := r.from.Read(p)
-	if uint64(n) > r.left || errors.Is(err, io.EOF) && uint64(n) < r.left {
+	isTooLong := uint64(n) > r.left
+	endsEarly := errors.Is(err, io.EOF) && uint64(n) < r.left
+	if isTooLong || endsEarly {
 		r.from = failing{}
 		return 0, errMalformed
 	}

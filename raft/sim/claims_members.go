@@ -32,7 +32,10 @@ func (c *Cluster[C, R]) checkChange(v *raft.View, old, next *raft.Configuration)
 	enters := len(old.Outgoing) == 0 && sameNodes(next.Outgoing, old.Voters)
 	leaves := len(next.Outgoing) == 0 && sameNodes(next.Voters, old.Voters)
 	isReady := func(id raft.NodeID) bool {
-		return old.Votes(id) || old.Member(id) && c.claims.of(v.Term).acknowledged[id] > 0
+		if old.Votes(id) {
+			return true
+		}
+		return old.Member(id) && c.claims.of(v.Term).acknowledged[id] > 0
 	}
 	var rule string
 	switch {

@@ -178,7 +178,9 @@ func (c *Cluster[C, R]) electionSafety(m *member[C, R], v raft.View) {
 		return
 	}
 	last := c.known.committed[n-1]
-	if e, ok := entryAt(v.Log, last.Index); ok && e.Term != last.Term || logEnd(v).index < last.Index {
+	e, ok := entryAt(v.Log, last.Index)
+	hasAnotherEntry := ok && e.Term != last.Term
+	if hasAnotherEntry || logEnd(v).index < last.Index {
 		c.Violate("leader completeness", "%s leads term %d without the committed entry %d", m.id, v.Term, n)
 	}
 }
@@ -227,10 +229,19 @@ func (c *Cluster[C, R]) logMatching(m *member[C, R], v raft.View) {
 	m.seen.matched = last
 }
 
+// isCommitted reports whether the entry with this index and term is known to be committed. Index 0
+// is the start of every log.
+func (c *Cluster[C, R]) isCommitted(i raft.Index, term raft.Term) bool {
+	if int(i) > len(c.known.committed) {
+		return false
+	}
+	return i == 0 || c.known.committed[i-1].Term == term
+}
+
 // committedOnAQuorum checks that no two nodes commit different entries at one index, and that
 // committed entries are durable on a quorum.
 func (c *Cluster[C, R]) committedOnAQuorum(m *member[C, R], v raft.View) {
-	if int(v.Base) > len(c.known.committed) || v.Base > 0 && c.known.committed[v.Base-1].Term != v.BaseTerm {
+	if !c.isCommitted(v.Base, v.BaseTerm) {
 		c.Violate("only what is committed is dropped", "node %s has compacted its log up to entry %d of term %d", m.id, v.Base, v.BaseTerm)
 		return
 	}
@@ -241,7 +252,9 @@ func (c *Cluster[C, R]) committedOnAQuorum(m *member[C, R], v raft.View) {
 		case int(i) <= len(c.known.committed) && c.known.committed[i-1].Request.Node == "" && c.known.committed[i-1].Term == e.Term:
 			c.known.committed[i-1] = e // the entry may have been recorded from a witness
 		case int(i) <= len(c.known.committed):
-			if was := c.known.committed[i-1]; was.Term != e.Term || was.Request != e.Request && !c.isWitness(m.id) {
+			was := c.known.committed[i-1]
+			isAnotherRequest := was.Request != e.Request && !c.isWitness(m.id)
+			if was.Term != e.Term || isAnotherRequest {
 				c.Violate("state machine safety", "node %s committed term %d at index %d, another term %d", m.id, e.Term, i, was.Term)
 			}
 		default:
@@ -307,7 +320,8 @@ func (c *Cluster[C, R]) checkMachine(m *member[C, R]) {
 func (c *Cluster[C, R]) checkStoredCommit(m *member[C, R]) {
 	saved := m.durable()
 	e, isKnown := entryAt(c.known.committed, saved.Commit)
-	if saved.Commit > lastOnDisk(saved).index || isKnown && !has(saved, e.Index, e.Term) {
+	lacksEntry := isKnown && !has(saved, e.Index, e.Term)
+	if saved.Commit > lastOnDisk(saved).index || lacksEntry {
 		c.Violate("a stored commit index is true", "node %s has stored %d", m.id, saved.Commit)
 	}
 }

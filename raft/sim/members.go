@@ -143,7 +143,8 @@ func (c *Cluster[C, R]) suffices(ids []raft.NodeID) bool {
 		if len(data) > 2 && len(g.Outgoing) == 0 && len(missing) > 0 {
 			missing = missing[1:]
 		}
-		if !oracle.IsQuorum(g, in) || len(data) < len(voters) && len(missing) > 0 {
+		lacksDataNode := len(data) < len(voters) && len(missing) > 0
+		if !oracle.IsQuorum(g, in) || lacksDataNode {
 			return false
 		}
 	}

@@ -73,7 +73,7 @@ func (c *Cluster[C, R]) send(messages []raft.Message) {
 		}
 		for range copies {
 			delay := c.Network.delay(c.rng)
-			if c.rng.Float64() < c.Network.Loss || c.Loses != nil && c.Loses(m) {
+			if c.rng.Float64() < c.Network.Loss || (c.Loses != nil && c.Loses(m)) {
 				c.traceMessage("lost", m)
 				continue
 			}

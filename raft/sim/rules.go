@@ -50,7 +50,9 @@ func (c *Cluster[C, R]) leaderAppendOnly(m *member[C, R], v raft.View) {
 func (c *Cluster[C, R]) commitsOwnTerm(m *member[C, R], v raft.View) {
 	old := m.seen
 	hasLed := old.Role == raft.Leader && old.Term == v.Term
-	hasCounted := hasLed && v.Commit > old.Commit || int(v.Commit) > len(c.known.committed)
+	commitsAsLeader := hasLed && v.Commit > old.Commit
+	commitsFirst := int(v.Commit) > len(c.known.committed)
+	hasCounted := commitsAsLeader || commitsFirst
 	// The node may have entered a later term since it committed the entry.
 	if e, ok := entryAt(v.Log, v.Commit); ok && hasCounted && e.Term < old.Term {
 		c.Violate("only the current term commits by counting",

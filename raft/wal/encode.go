@@ -72,7 +72,8 @@ func (s state) update() raft.Update {
 // join returns the state that is safe if either of two states may have been acted on. It keeps the
 // commit index of s, because that of t may cover entries that are lost.
 func (s state) join(t state) state {
-	if t.Term > s.Term || t.Term == s.Term && s.VotedFor == "" {
+	mayAddVote := t.Term == s.Term && s.VotedFor == ""
+	if t.Term > s.Term || mayAddVote {
 		s.HardState = t.HardState
 	}
 	s.run = max(s.run, t.run)

@@ -203,7 +203,9 @@ func (c *contents) last() raft.Index {
 func (c *contents) replayRecord(body []byte, offset int64) error {
 	p := newParser(body)
 	k := p.kind()
-	if (k == kindStart) != (c.records == 0) || c.complete && k != kindBatch {
+	isMisplacedStart := (k == kindStart) != (c.records == 0)
+	isLateForHead := c.complete && k != kindBatch // only batches follow the head
+	if isMisplacedStart || isLateForHead {
 		return fmt.Errorf("a record of kind %d is out of order", k)
 	}
 	switch k {

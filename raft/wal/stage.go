@@ -153,7 +153,10 @@ func (g *stage) hasSpool() bool {
 // not match, because the new generation makes it obsolete.
 func (s *Storage) takeStaged(b head) *draft {
 	d := s.stage.take()
-	if d == nil || sameSnapshot(d.snapshot, b.snapshot) && slices.Equal(d.voters, b.identity.Voters) {
+	if d == nil {
+		return nil
+	}
+	if sameSnapshot(d.snapshot, b.snapshot) && slices.Equal(d.voters, b.identity.Voters) {
 		return d
 	}
 	s.discard(d)

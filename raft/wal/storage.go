@@ -234,10 +234,19 @@ func (s *Storage) fail(err error) error { return s.failAt(nameOf(s.generation), 
 func (s *Storage) failAt(name string, err error) error {
 	// The cause is not wrapped, so that the caller cannot mistake it for a temporary raft.ErrFull.
 	s.failed = fmt.Errorf("wal: %s: %v; the storage accepts no more writes", s.FS.Path(name), err)
-	if f, isReal := s.file.(*file); errors.Is(err, fs.ErrNotExist) || isReal && f.isLost() {
+	if s.hasLostLog(err) {
 		s.failed = lostError{s.failed}
 	}
 	return s.failed
+}
+
+// hasLostLog reports whether the log has been deleted or cut, after an operation has failed.
+func (s *Storage) hasLostLog(err error) bool {
+	if errors.Is(err, fs.ErrNotExist) {
+		return true
+	}
+	f, isReal := s.file.(*file)
+	return isReal && f.isLost()
 }
 
 func (s *Storage) path() string { return s.FS.Path(nameOf(s.generation)) }

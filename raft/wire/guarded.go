@@ -16,7 +16,10 @@ func IsGuarded(command []byte) bool { return len(command) > 0 && command[0] == '
 
 // isGuarded reports whether a message is hidden from release 2.
 func isGuarded(body any, commands Commands) bool {
-	return hasAddresses(body) || commands == JSONCommands && hasGuarded(body)
+	if hasAddresses(body) {
+		return true
+	}
+	return commands == JSONCommands && hasGuarded(body)
 }
 
 // hasAddresses reports whether a message carries members' addresses. That release would drop them:

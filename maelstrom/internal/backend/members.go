@@ -91,7 +91,10 @@ type Position struct {
 
 // IsAfter reports whether p is later than other.
 func (p Position) IsAfter(other Position) bool {
-	return p.Term > other.Term || p.Term == other.Term && p.Index > other.Index
+	if p.Term != other.Term {
+		return p.Term > other.Term
+	}
+	return p.Index > other.Index
 }
 
 // Member is a member of the cluster.

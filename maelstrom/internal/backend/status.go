@@ -35,5 +35,8 @@ func (s Status) HasRestartedSince(m Compared) bool {
 	if s.ComparedRun == nil {
 		return false
 	}
-	return *s.ComparedRun == 0 || m.Run != 0 && m.Run < *s.ComparedRun
+	if *s.ComparedRun == 0 {
+		return true // this process has not been compared
+	}
+	return m.Run != 0 && m.Run < *s.ComparedRun
 }

@@ -123,7 +123,8 @@ func checkedCodec(codec driver.Codec[command]) driver.Codec[command] {
 }
 
 func checkCommand(text []byte) error {
-	if len(text) == 0 || text[0] != '{' && !wire.IsGuarded(text) {
+	isObject := len(text) > 0 && text[0] == '{'
+	if !isObject && !wire.IsGuarded(text) {
 		return jsonl.ErrNotObject
 	}
 	return jsonl.Validate(text, maxCommandDepth)

@@ -29,10 +29,11 @@ type clientLogFilter struct{ out io.Writer }
 func (f clientLogFilter) Write(line []byte) (int, error) {
 	const longestHeader = 256 // the date, the time, a prefix and perhaps a path
 	head := line[:min(len(line), longestHeader)]
-	isMessage := bytes.Contains(head, []byte(`Sent {"src":`)) ||
-		bytes.Contains(head, []byte("Received {")) && bytes.HasSuffix(line, []byte("}}\n"))
+	isSent := bytes.Contains(head, []byte(`Sent {"src":`))
+	isReceived := bytes.Contains(head, []byte("Received {")) &&
+		bytes.HasSuffix(line, []byte("}}\n"))
 	isInit := bytes.Contains(head, []byte("Node ")) && bytes.HasSuffix(line, []byte(" initialized\n"))
-	if isMessage || isInit {
+	if isSent || isReceived || isInit {
 		return len(line), nil
 	}
 	return f.out.Write(line)

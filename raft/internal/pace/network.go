@@ -56,7 +56,8 @@ func (p *pacer) recordOrder(now time.Duration, isOvertaken bool) {
 		t.overtaken++
 		p.RecordLoss(now) // it was missing when its successor arrived
 	}
-	t.reorders = t.overtaken >= manyOvertaken || t.reorders && t.overtaken > fewOvertaken
+	stillReorders := t.reorders && t.overtaken > fewOvertaken
+	t.reorders = t.overtaken >= manyOvertaken || stillReorders
 }
 
 func (p *pacer) RecordLoss(now time.Duration) { p.traffic.unreliableUntil = now + faultMemory }

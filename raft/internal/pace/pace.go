@@ -140,7 +140,9 @@ func (p *pacer) hasQuorum(f *Facts, in func(*peer) bool) bool {
 	isMajority := func(voters []Voter) bool {
 		n := 0
 		for _, v := range voters {
-			if other := p.peer(v.ID); v.ID == p.settings.ID || other != nil && in(other) {
+			if v.ID == p.settings.ID {
+				n++
+			} else if other := p.peer(v.ID); other != nil && in(other) {
 				n++
 			}
 		}

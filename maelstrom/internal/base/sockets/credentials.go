@@ -80,8 +80,11 @@ func NodeCredentials(dir, name string) *Credentials {
 // ClientCredentials returns a client's Credentials, or nil if dir is empty. On a node's machine,
 // the node's own directory will do.
 func ClientCredentials(dir string) *Credentials {
+	if dir == "" {
+		return nil
+	}
 	client := filepath.Join(dir, ClientFile)
-	if dir == "" || !exists(client) && exists(filepath.Join(dir, NodeFile)) {
+	if !exists(client) && exists(filepath.Join(dir, NodeFile)) {
 		return NodeCredentials(dir, "")
 	}
 	return NewCredentials(filepath.Join(dir, AuthorityFile), client, client)
@@ -116,7 +119,8 @@ func (c *Credentials) Config() (*tls.Config, error) {
 func (c *Credentials) load() (*certificates, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.current == nil || !c.isWatched && time.Since(c.readAt) >= reloadInterval {
+	isStale := !c.isWatched && time.Since(c.readAt) >= reloadInterval
+	if c.current == nil || isStale {
 		next, err := c.read()
 		c.use(next)
 		c.readErr, c.readAt = err, time.Now()

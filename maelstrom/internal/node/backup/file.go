@@ -82,7 +82,8 @@ func claim(f *os.File) error {
 		return err
 	}
 	named, err := os.Lstat(f.Name())
-	if errors.Is(err, fs.ErrNotExist) || err == nil && !os.SameFile(opened, named) {
+	isReplaced := err == nil && !os.SameFile(opened, named)
+	if errors.Is(err, fs.ErrNotExist) || isReplaced {
 		return errInUse
 	}
 	if err != nil {

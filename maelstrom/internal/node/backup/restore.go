@@ -93,7 +93,8 @@ func (t Target) checkEmpty() error {
 	}
 	unfinished := slices.ContainsFunc(names, isStaged)
 	for _, name := range names {
-		isOurs := isStaged(name) || unfinished && name == t.IdentityFile
+		isOurIdentity := unfinished && name == t.IdentityFile
+		isOurs := isStaged(name) || isOurIdentity
 		if !isOurs && name != "lost+found" && !strings.HasPrefix(name, ".") {
 			contents := "is not empty: it has " + name
 			if owner, _ := wal.Whose(t.Dir); owner.Node != "" {

@@ -58,7 +58,8 @@ func (c *cursor) until(prefix string, end byte) []byte {
 func (c *cursor) number(prefix string) uint64 {
 	digits := c.until(prefix, ',')
 	n, err := strconv.ParseUint(string(digits), 10, 63)
-	if err != nil || digits[0] == '0' && len(digits) > 1 {
+	hasLeadingZero := len(digits) > 1 && digits[0] == '0'
+	if err != nil || hasLeadingZero {
 		c.failed = true
 	}
 	return n

@@ -199,7 +199,7 @@ func (c *Comparer) Last() *backend.Comparison {
 // leader's result replaces it, because it may decline to compare.
 func (c *Comparer) YieldTo(r Request) {
 	isHarmless := len(c.Last().MayDiffer()) == 0
-	if r.Thorough || r.Concluded || isHarmless && !r.Poll {
+	if r.Thorough || r.Concluded || (isHarmless && !r.Poll) {
 		c.forget()
 	}
 }

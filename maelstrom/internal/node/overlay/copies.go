@@ -87,7 +87,7 @@ func isAwaited(m raft.Message, batch []raft.Message, leader raft.NodeID) bool {
 			return false
 		}
 		proposer := body.Entries[len(body.Entries)-1].Request.Node
-		return proposer == m.To || proposer == m.From && !m.Quiet
+		return proposer == m.To || (proposer == m.From && !m.Quiet)
 	case core.AppendReply:
 		// A follower that has proposed a command needs only one of several acknowledgements. If the
 		// batch has those, no client waits for the one to the leader either.

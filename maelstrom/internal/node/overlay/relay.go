@@ -36,12 +36,13 @@ func (o *Node) parseRelay(message jsonl.Object) (relay, error) {
 	heardVia, hasHeard := message.String("heard")
 	r.heardVia = heardVia
 	isNode := func(id string) bool { return id == o.cluster.ID || o.cluster.IsPeer(id) }
+	isEmptyOrNode := func(id string) bool { return id == "" || isNode(id) }
 	switch {
 	case f.Err != nil:
 		return r, f.Err
 	case !o.cluster.IsPeer(r.from) || !isNode(r.to) || r.from == r.to:
 		return r, errors.New("from and to must be a peer and another node")
-	case !hasHeard || heardVia == r.from || heardVia != "" && !isNode(heardVia):
+	case !hasHeard || heardVia == r.from || !isEmptyOrNode(heardVia):
 		return r, errors.New("heard must be empty, or a node other than from")
 	case !wire.IsType(r.body.Type()):
 		return r, fmt.Errorf("a %.40q cannot be relayed", r.body.Type())

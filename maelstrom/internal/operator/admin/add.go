@@ -96,8 +96,8 @@ func (c *Client) reserve(name, address string) (reply, error) {
 func (c *Client) makeVoter(q request) (reply, error) {
 	name, incarnation := backend.SplitID(q.Node)
 	r := c.send(q)
-	isBehind := r.hasCode(official.Abort) ||
-		q.Type == backend.TypePromote && r.hasCode(official.PreconditionFailed)
+	isEarlyPromotion := q.Type == backend.TypePromote && r.hasCode(official.PreconditionFailed)
+	isBehind := r.hasCode(official.Abort) || isEarlyPromotion
 	switch {
 	case !r.isError():
 		return r, c.printf("%s is a voter.", name)

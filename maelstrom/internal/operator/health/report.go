@@ -236,7 +236,8 @@ func (s *survey) judgeMissing(m backend.Member) Node {
 		return n
 	}
 	peer := find(s.related, func(o *Observation) bool {
-		return o.Hears[m.Name] && (o.hasLeader() || o.IsProgram && o.Up)
+		isRunningProgram := o.IsProgram && o.Up
+		return o.Hears[m.Name] && (o.hasLeader() || isRunningProgram)
 	})
 	isClosed := n.source.Refused && s.reachesMembers()
 	n.unknown = peer != nil && !isClosed

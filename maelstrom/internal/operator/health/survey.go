@@ -189,7 +189,7 @@ func (o *Observation) isAhead(other *Observation) bool {
 	}
 	a, b := o.Status, other.Status
 	order := cmp.Or(cmp.Compare(a.LastTerm, b.LastTerm), cmp.Compare(a.Last, b.Last))
-	return order > 0 || order == 0 && o.leads()
+	return order > 0 || (order == 0 && o.leads())
 }
 
 // nextAddresses returns the new addresses at which a missing member may be. Without a leader, the
@@ -247,7 +247,10 @@ func (s *survey) reachesMembers() bool {
 func (s *survey) leader() (name string) {
 	var term uint64
 	for _, o := range s.related {
-		if !o.hasLeader() || name != "" && o.Status.Term <= term {
+		if !o.hasLeader() {
+			continue
+		}
+		if name != "" && o.Status.Term <= term {
 			continue
 		}
 		name, term = o.Status.Leader, o.Status.Term

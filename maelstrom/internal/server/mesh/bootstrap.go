@@ -91,7 +91,11 @@ func (m *Mesh) learnIDs() {
 	voters := m.initialVoters.Load()
 	for _, l := range m.allLinks() {
 		g := l.peerGreeting()
-		if g == nil || m.cfg.Bootstrap && (voters == nil || len(g.InitialVoters) == 0) {
+		if g == nil {
+			continue
+		}
+		bothHaveJoined := voters != nil && len(g.InitialVoters) > 0
+		if m.cfg.Bootstrap && !bothHaveJoined {
 			continue
 		}
 		err := errors.Join(m.cfg.Identity.AddPeers(m.neededIDs(g)), m.learnRuns(g))

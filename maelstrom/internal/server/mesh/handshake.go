@@ -155,8 +155,10 @@ func (m *Mesh) mayConnect(name, address string) bool {
 	if name == m.cfg.Name {
 		return false
 	}
-	isKnown := m.IsPeer(name) || slices.Contains(m.cfg.Nodes, name)
-	return isKnown || m.cfg.Dynamic && naming.Valid(name) && address != ""
+	if m.IsPeer(name) || slices.Contains(m.cfg.Nodes, name) {
+		return true
+	}
+	return m.cfg.Dynamic && naming.Valid(name) && address != ""
 }
 
 // checkSender returns an error if either end of a link is not the node that the other one knows.
@@ -164,7 +166,8 @@ func (m *Mesh) checkSender(peer *hello, h http.Header) error {
 	ourID := h.Get("Link-Known-Id")
 	to := cmp.Or(h.Get(toMemberHeader), m.cfg.Name)
 	theirs, _ := url.ParseQuery(h.Get(votersHeader))
-	if to != m.id || ourID != "" && ourID != m.cfg.Identity.ID {
+	knowsAnotherID := ourID != "" && ourID != m.cfg.Identity.ID
+	if to != m.id || knowsAnotherID {
 		m.checkSecondCluster(peer.name, h)
 	}
 	if to != m.id {
@@ -255,5 +258,6 @@ func isOtherCluster(ours, theirs url.Values) bool {
 			conflict = true
 		}
 	}
-	return conflict || !shareName && len(ours) > 0 && len(theirs) > 0
+	areDisjoint := !shareName && len(ours) > 0 && len(theirs) > 0
+	return conflict || areDisjoint
 }

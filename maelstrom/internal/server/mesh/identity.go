@@ -90,7 +90,10 @@ func ReadIdentity(dir string) (*Identity, error) {
 		return nil, &datadir.DamageError{Path: filepath.Join(dir, identityFile), Err: cause}
 	}
 	// A restored node has had a log from the beginning, and sets Started when it first serves.
-	i.Started = i.Started || i.isUnchecked && originOf(i.ID) == ""
+	isRestored := originOf(i.ID) != ""
+	if i.isUnchecked && !isRestored {
+		i.Started = true
+	}
 	return i, nil
 }
 
