@@ -41,7 +41,8 @@ type backlog struct {
 func (n *Node) Throttle(on bool) {
 	n.mu.Lock()
 	defer n.unlock()
-	n.r.backlog.throttled, n.idle = on, false
+	n.r.backlog.throttled = on
+	n.idle = false
 	n.r.backlog.waitsSince = n.r.Now
 }
 
@@ -86,7 +87,8 @@ func (r *replica) acceptSnapshot(s *Snapshot) bool {
 		r.installSnapshot(s)
 		return true
 	}
-	r.backlog.offer, r.backlog.restoring = s, s
+	r.backlog.offer = s
+	r.backlog.restoring = s
 	r.endProposals(ErrUnavailable, r.mayBeInLog) // see takeOffer
 	return false
 }

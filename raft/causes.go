@@ -35,11 +35,13 @@ const causeStart = "start of the node"
 // recordMessage records a message that the core is about to handle.
 func (r *replica) recordMessage(m *Message) {
 	c := &r.causes
-	c.sender, c.isTransfer = m.From, m.Wanted
+	c.sender = m.From
+	c.isTransfer = m.Wanted
 	switch m.Body.(type) {
 	case core.AppendRequest, InstallSnapshot:
 		if m.Term == r.Term {
-			c.silentSince, c.leaderLost = r.Now, false
+			c.silentSince = r.Now
+			c.leaderLost = false
 		}
 	}
 }
@@ -91,9 +93,13 @@ func (r *replica) lostQuorumCause() string {
 
 // takeCause returns why the node has its new role, and starts the records of that role.
 func (r *replica) takeCause() string {
-	cause, c := r.roleCause(), &r.causes
-	c.decided, c.silentSince, c.leaderLost = "", r.Now, false
-	c.isFirstRole, c.repliedAt = cause == causeStart, map[NodeID]time.Duration{}
+	cause := r.roleCause()
+	c := &r.causes
+	c.decided = ""
+	c.silentSince = r.Now
+	c.leaderLost = false
+	c.isFirstRole = cause == causeStart
+	c.repliedAt = map[NodeID]time.Duration{}
 	return cause
 }
 

@@ -168,7 +168,9 @@ func (r *replica) takeCommit(u *Update) {
 		c.dueAt = r.Now + commitDelay
 	}
 	if !u.Empty() || r.Now >= c.dueAt {
-		u.Commit, c.stored, c.dueAt = c.storable, c.storable, 0
+		u.Commit = c.storable
+		c.stored = c.storable
+		c.dueAt = 0
 	}
 }
 
@@ -178,7 +180,8 @@ func (n *Node) FinalUpdate() (u Update) {
 	n.mu.Lock()
 	defer n.unlock()
 	if c := &n.r.committed; n.r.storableCommit() > c.stored {
-		u.Commit, c.stored = c.storable, c.storable
+		u.Commit = c.storable
+		c.stored = c.storable
 	}
 	return u
 }

@@ -58,7 +58,8 @@ func (l *lease) restore(saved Saved, now time.Duration) {
 func (r *replica) takeLeaseFree() *bool {
 	l := &r.lease
 	if l.marked && !r.settings.Leases && !l.binds(r.Now) {
-		l.marked, l.given = false, Promise{}
+		l.marked = false
+		l.given = Promise{}
 	}
 	if l.marked == l.storedMark {
 		return nil
@@ -113,7 +114,8 @@ func (r *replica) makePromise(p Promise) {
 	p.For = min(p.For, maxPromise) // a longer promise would not survive a restart
 	l.boundUntil = max(l.boundUntil, r.Now+p.For)
 	r.ElectionAt = max(r.ElectionAt, l.boundUntil) // it may not vote for itself either
-	l.given, l.marked = p, true
+	l.given = p
+	l.marked = true
 }
 
 // leasedUntil returns how long a majority is bound, if the node leads. The leader itself need not

@@ -103,7 +103,8 @@ func (r *replica) advanceMembershipChange(ch *membershipChange) {
 // receives a log without commands from now on.
 func (r *replica) addAsLearners(ids, witnesses []NodeID, addresses map[NodeID]string) {
 	next := *r.Config
-	next.Learners, next.Witnesses = slices.Concat(next.Learners, ids), witnesses
+	next.Learners = slices.Concat(next.Learners, ids)
+	next.Witnesses = witnesses
 	r.appendStep(withAddresses(next, addresses))
 }
 
@@ -239,9 +240,11 @@ func applyChange(current *Configuration, ch Change) (Configuration, Refusal) {
 	case AddVoter, Promote:
 		next.Voters = with(next.Voters, ch.Nodes)
 	case AddWitness:
-		next.Voters, next.Witnesses = with(next.Voters, ch.Nodes), with(next.Witnesses, ch.Nodes)
+		next.Voters = with(next.Voters, ch.Nodes)
+		next.Witnesses = with(next.Witnesses, ch.Nodes)
 	case Remove:
-		next.Voters, next.Learners = except(next.Voters, ch.Nodes), except(next.Learners, ch.Nodes)
+		next.Voters = except(next.Voters, ch.Nodes)
+		next.Learners = except(next.Learners, ch.Nodes)
 	case Replace:
 		next.Voters = ch.Nodes
 	}

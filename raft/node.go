@@ -119,7 +119,8 @@ func (n *Node) Take(now time.Duration) (b Batch) {
 	n.mu.Lock()
 	defer n.unlock()
 	if n.failed == nil && !n.idle {
-		n.r.Now, n.idle = max(n.r.Now, now), true
+		n.r.Now = max(n.r.Now, now)
+		n.idle = true
 		n.r.take(&b)
 	}
 	b.Outcomes, n.r.outcomes = n.r.outcomes, nil
@@ -131,7 +132,8 @@ func (n *Node) Take(now time.Duration) (b Batch) {
 func (n *Node) Saved(b Batch) {
 	n.mu.Lock()
 	defer n.unlock()
-	commit, told := n.r.Commit, n.r.reportedSynced()
+	commit := n.r.Commit
+	told := n.r.reportedSynced()
 	n.r.saved(&b.Update)
 	n.idle = n.idle && n.r.Commit == commit && n.r.reportedSynced() == told && b.Update.Snapshot == nil
 }
@@ -154,7 +156,8 @@ func (n *Node) end(err error) {
 // lockAt takes the mutex for an input, and sets the clock, which never goes back.
 func (n *Node) lockAt(now time.Duration) {
 	n.mu.Lock()
-	n.r.Now, n.idle = max(n.r.Now, now), false
+	n.r.Now = max(n.r.Now, now)
+	n.idle = false
 }
 
 // submit assigns a ticket to a request and accepts it, or fails it at once if it cannot be served.
@@ -170,7 +173,8 @@ func (n *Node) submit(now time.Duration, size int, invalid error, accept func(Ti
 	if err := cmp.Or(n.failed, invalid, r.refusal(size)); err != nil {
 		r.outcomes = append(r.outcomes, Outcome{Ticket: r.lastTicket, Err: err})
 	} else {
-		r.requests, r.bytes = r.requests+1, r.bytes+size
+		r.requests++
+		r.bytes += size
 		accept(r.lastTicket)
 	}
 	return r.lastTicket
@@ -178,6 +182,7 @@ func (n *Node) submit(now time.Duration, size int, invalid error, accept func(Ti
 
 // end reports the outcome of a request that submit has accepted.
 func (r *replica) end(o Outcome, size int) {
-	r.requests, r.bytes = r.requests-1, r.bytes-size
+	r.requests--
+	r.bytes -= size
 	r.outcomes = append(r.outcomes, o)
 }

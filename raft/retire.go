@@ -25,7 +25,8 @@ func (n *Node) retire(now, deadline time.Duration) Ticket {
 	r := n.r
 	r.retirement.isRetiring = true
 	r.announceRetirement()
-	isFollower, id := r.Following() != nil, r.ID
+	isFollower := r.Following() != nil
+	id := r.ID
 	n.unlock()
 	if isFollower {
 		return n.submit(now, 0, nil, func(t Ticket) { r.end(Outcome{Ticket: t}, 0) })

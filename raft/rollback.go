@@ -38,7 +38,8 @@ func (n *Node) setNonce(nonce uint64) {
 func (r *replica) beginTickets(run uint64) {
 	seed := r.settings.Seed ^ r.rollback.nonce
 	place := rand.New(rand.NewPCG(seed, run)).Uint64N(ticketsPerRun / 2)
-	r.run, r.lastTicket = run, Ticket(run*ticketsPerRun+place)
+	r.run = run
+	r.lastTicket = Ticket(run*ticketsPerRun + place)
 	r.firstTicket = r.lastTicket + 1
 }
 

@@ -69,7 +69,8 @@ func (r *replica) sendSnapshot(to *core.Progress) {
 		o.retry.Postpone(r.Now) // the disk is the delay, and more reads would only add to it
 	}
 	if r.areChunksLost(&o.retry, to.ID) {
-		o.next, o.probing = o.received, true
+		o.next = o.received
+		o.probing = true
 		o.window.hasLost = true
 	}
 	for o.hasRoom(o.window.size(o.received, r.settings.ChunkBytes)) {
@@ -78,7 +79,8 @@ func (r *replica) sendSnapshot(to *core.Progress) {
 			r.Send(to.ID, o.chunk(o.next, o.State[o.next:end:end]))
 		} else {
 			read := ChunkRead{o.Stored, o.next, end - o.next, to.ID, o}
-			r.snapshots.reads, o.reading = append(r.snapshots.reads, read), o.reading+1
+			r.snapshots.reads = append(r.snapshots.reads, read)
+			o.reading++
 		}
 		o.next = max(end, o.received+1) // an empty state has one chunk, too
 	}
@@ -104,7 +106,8 @@ func (r *replica) handleChunkReply(from NodeID, m ChunkReply) {
 		o.window.recordProgress(r.Now, m.Received)
 		o.probing = false
 	}
-	o.received, o.next = m.Received, max(o.next, m.Received)
+	o.received = m.Received
+	o.next = max(o.next, m.Received)
 }
 
 // forgetSentSnapshots drops the transfers to followers that have caught up with the newest

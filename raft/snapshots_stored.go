@@ -101,7 +101,8 @@ func (n *Node) ChunkRead(now time.Duration, c ChunkRead, data []byte) {
 func (n *Node) ChunkWritten(now time.Duration, c ChunkWrite, spool StoredState) {
 	n.lockAt(now)
 	defer n.unlock()
-	r, in := n.r, c.transfer
+	r := n.r
+	in := c.transfer
 	if in != r.snapshots.incoming || n.failed != nil {
 		return // another leader or a newer snapshot has replaced the transfer
 	}

@@ -41,7 +41,8 @@ func (w *window) recordProgress(now time.Duration, received int) {
 		w.roundTrip = now - w.since
 	}
 	if now-w.since >= w.roundTrip {
-		w.since, w.previous, w.current = now, w.current, received
+		w.since = now
+		w.previous, w.current = w.current, received
 	}
 }
 

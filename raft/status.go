@@ -89,7 +89,8 @@ func (n *Node) View() View {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	r := n.r
-	v.BaseTerm, v.Log = r.Log.BaseTerm, r.Log.Slice(r.Log.Base, r.Log.Last())
+	v.BaseTerm = r.Log.BaseTerm
+	v.Log = r.Log.Slice(r.Log.Base, r.Log.Last())
 	v.Configurations = slices.Clone(r.Configs)
 	v.Peers = r.Peers()
 	r.fillView(&v)

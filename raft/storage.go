@@ -64,7 +64,8 @@ func (s Saved) With(c Update) Saved {
 	if c.HardState != nil {
 		s.HardState = *c.HardState
 	}
-	s.Lives, s.Commit = max(s.Lives, c.Lives), max(s.Commit, c.Commit)
+	s.Lives = max(s.Lives, c.Lives)
+	s.Commit = max(s.Commit, c.Commit)
 	if c.Members != nil {
 		s.Members = c.Members
 	}

@@ -111,7 +111,8 @@ func (r *replica) continueTransfer() {
 	}
 	if r.isRetiring(t.target) {
 		if other := r.pickTarget(); other != "" {
-			t.target, t.sent = other, false
+			t.target = other
+			t.sent = false
 			r.continueTransfer()
 		}
 		return

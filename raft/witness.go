@@ -76,7 +76,8 @@ func (r *replica) stripForWitnesses(messages []core.Message) {
 }
 
 func (r *replica) strip(m core.AppendRequest) core.AppendRequest {
-	entries, last := m.Entries, r.witnessLimit()
+	entries := m.Entries
+	last := r.witnessLimit()
 	m.Entries = nil
 	for _, e := range entries {
 		if e.Index <= last {

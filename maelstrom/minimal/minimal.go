@@ -227,7 +227,8 @@ type operation struct {
 // Every error code but Crash tells the client that its operation has not happened and never will.
 // Once the operation has been submitted, only its result can prove that.
 func (n *node) serve(request maelstrom.Message) error {
-	id, done := cryptorand.Text(), make(chan kv.Result, 1)
+	id := cryptorand.Text()
+	done := make(chan kv.Result, 1)
 	command, refusal := encodeOperation(id, request)
 	running := n.update(request, func() {
 		if refusal == nil {

@@ -66,7 +66,8 @@ func New(id NodeID, config Configuration, saved HardState, seed uint64) *Core {
 func (c *Core) Load(entries []Entry) {
 	before := c.Log.Last()
 	c.Log.append(entries)
-	c.Log.batched, c.Log.Durable = c.Log.Last(), c.Log.Last()
+	c.Log.batched = c.Log.Last()
+	c.Log.Durable = c.Log.Last()
 	c.updateConfig(before)
 }
 
@@ -139,7 +140,8 @@ func (c *Core) TakeBatch() Batch {
 	c.replicate()
 	entries := c.Log.Slice(c.Log.batched, c.Log.Last())
 	b := Batch{Entries: entries, Messages: c.Outbox, Committed: c.TakeCommitted()}
-	c.Log.batched, c.Outbox = c.Log.Last(), nil
+	c.Log.batched = c.Log.Last()
+	c.Outbox = nil
 	if c.HardState != c.batched {
 		c.batched = c.HardState
 		b.HardState = &HardState{c.Term, c.VotedFor}

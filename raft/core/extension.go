@@ -42,8 +42,10 @@ func (c *Core) StepDown() { c.becomeFollower(c.Term, "") }
 // Restore discards the log in favor of a snapshot (§7), given the snapshot's last included index,
 // term and configuration.
 func (c *Core) Restore(last Index, lastTerm Term, config *Configuration) {
-	c.Log, c.Configs = newLog(last, lastTerm), []*Configuration{config}
-	c.Commit, c.Applied = last, last
+	c.Log = newLog(last, lastTerm)
+	c.Configs = []*Configuration{config}
+	c.Commit = last
+	c.Applied = last
 	c.updateConfig(last)
 }
 
@@ -59,14 +61,17 @@ func (l *Log) Compact(last Index) {
 	if last <= l.Base {
 		return
 	}
-	n, bytes := int(last-l.Base), l.Bytes(l.Base, last)
+	n := int(last - l.Base)
+	bytes := l.Bytes(l.Base, last)
 	l.BaseTerm, _ = l.Term(last)
-	l.Base, l.entries, l.sizes = last, l.entries[n:], l.sizes[n:]
+	l.Base = last
+	l.entries, l.sizes = l.entries[n:], l.sizes[n:]
 	room := n + n/4
 	if l.unfreed += bytes; l.unfreed > maxUnfreed || cap(l.entries)-len(l.entries) < room {
 		capacity := len(l.sizes) + room + n*min(maxUncopied, maxUnfreed/bytes)
 		l.entries = append(make([]Entry, 0, capacity), l.entries...)
-		l.sizes, l.unfreed = append(make([]int, 0, capacity), l.sizes...), 0
+		l.sizes = append(make([]int, 0, capacity), l.sizes...)
+		l.unfreed = 0
 	}
 }
 

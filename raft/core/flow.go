@@ -69,7 +69,8 @@ func (c *Core) resume(p *Progress, m AppendReply) {
 	if p.Probing && m.Match < p.Next-1 {
 		return
 	}
-	p.Probing, p.Paused = false, c.isPipelineFull(p)
+	p.Probing = false
+	p.Paused = c.isPipelineFull(p)
 }
 
 func (c *Core) isPipelineFull(p *Progress) bool {
@@ -98,7 +99,8 @@ func (c *Core) nextAfterRejection(p *Progress, m AppendReply) Index {
 	if p.Probing && m.PrevIndex != p.Next-1 {
 		return p.Next // this is not the reply to the latest probe
 	}
-	p.Probing, p.Paused = true, false
+	p.Probing = true
+	p.Paused = false
 	c.SendSoon(p)
 	return max(p.Match, c.Log.lastWithTermAtMost(m.MatchTerm, m.Match)) + 1
 }

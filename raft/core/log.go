@@ -71,6 +71,7 @@ func (l *Log) truncate(last Index) {
 	if last < l.Last() {
 		n := last - l.Base
 		l.entries, l.sizes = l.entries[:n:n], l.sizes[:n+1]
-		l.batched, l.Durable = min(l.batched, last), min(l.Durable, last)
+		l.batched = min(l.batched, last)
+		l.Durable = min(l.Durable, last)
 	}
 }

@@ -51,7 +51,8 @@ type hashKey struct {
 }
 
 func (h *hashRequests) init(n *Node) {
-	h.node, h.waiting = n, map[hashKey]func(compare.Answer){}
+	h.node = n
+	h.waiting = map[hashKey]func(compare.Answer){}
 	h.sent = firstAttemptNumber(time.Now())
 }
 

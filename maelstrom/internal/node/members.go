@@ -31,7 +31,8 @@ func (n *Node) reportMembers() {
 	if at == r.at && r.members != nil { // the logs of one last term agree on each configuration
 		return
 	}
-	r.at, r.members = at, n.membersOf(&status.Configuration)
+	r.at = at
+	r.members = n.membersOf(&status.Configuration)
 	for _, m := range r.members {
 		r.seen[m.Name] = true
 	}

@@ -129,7 +129,8 @@ func (n *Node) Collect(metrics chan<- prometheus.Metric) {
 
 // votersUp returns, by name, whether this leader can count on each voter.
 func (n *Node) votersUp(c *raft.Configuration) map[string]bool {
-	behind, isUp := n.replica.CatchUp().Behind, map[string]bool{}
+	behind := n.replica.CatchUp().Behind
+	isUp := map[string]bool{}
 	for _, id := range c.Voters {
 		isUp[n.name(id)] = !slices.Contains(behind, id)
 	}

@@ -88,7 +88,8 @@ func (p *peer) isFirstDelivery(number uint64) bool {
 // serveProxied serves a request that another node has forwarded. It is never forwarded again.
 func (n *Node) serveProxied(from string, message jsonl.Object) error {
 	f := jsonl.Fields{Object: message}
-	number, run := f.Uint("number"), f.Uint("life")
+	number := f.Uint("number")
+	run := f.Uint("life")
 	timeout := min(f.Uint("patience_us"), uint64(maxProxiedTimeout.Microseconds()))
 	r := n.newRequest(backend.Request{Client: f.Name("client"), Body: f.Nested("body").Clone()})
 	r.seen = raft.Index(f.Uint("seen"))

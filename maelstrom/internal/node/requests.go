@@ -94,7 +94,8 @@ func (n *Node) Submit(from backend.Request, done func(backend.Reply)) {
 		if reply.Code == official.MalformedRequest || reply.Code == official.NotSupported {
 			n.cfg.Drops.Reject(reply.Code)
 		}
-		reply.ReadOnly, reply.Deadline = r.isReadOnly(), r.deadline
+		reply.ReadOnly = r.isReadOnly()
+		reply.Deadline = r.deadline
 		done(reply)
 	}
 	switch {

@@ -66,23 +66,30 @@ func (n *Node) describe(s raft.Status) status {
 	}
 	if n.cfg.IsDynamic() {
 		run := n.hasher.comparedRun.Load()
-		d.ID, d.ComparedRun = string(s.ID), &run
+		d.ID = string(s.ID)
+		d.ComparedRun = &run
 	}
 	d.Executed = min(n.replica.Executed(), s.Applied) // s is older
 	if err := n.replica.Hung(); err != nil {
-		d.Hung, d.Remedy = err.Error(), hungRemedy
+		d.Hung = err.Error()
+		d.Remedy = hungRemedy
 	}
 	d.Transfers = n.describeTransfers(n.replica.CatchUp().Transfers)
 	d.StateBytes, d.StateLimit = n.size.load()
-	d.AtLimit, d.Comparison = n.size.refusesWrites(), n.comparer.Last()
+	d.AtLimit = n.size.refusesWrites()
+	d.Comparison = n.comparer.Last()
 	if err := n.replica.SnapshotErr(); err != nil {
 		d.SnapshotError = err.Error()
 	}
 	if err := n.failure(); err != nil {
-		d.Failed, d.Failure, d.Remedy = true, err.Error(), n.remedy(err)
+		d.Failed = true
+		d.Failure = err.Error()
+		d.Remedy = n.remedy(err)
 	}
 	if d.Failed || d.Full || d.Disk.Suspends() {
-		d.Role, d.Leader, d.HasLeader = "none", "", false
+		d.Role = "none"
+		d.Leader = ""
+		d.HasLeader = false
 	}
 	if s.MeasuredAt > 0 {
 		d.RoundTrip = s.RoundTrip.Mean.Microseconds()

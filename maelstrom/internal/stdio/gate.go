@@ -112,7 +112,8 @@ func (g *gate) Read(p []byte) (int, error) {
 // nextLine reads a line, and either deals with it or leaves it in unread for Run.
 func (g *gate) nextLine() error {
 	if g.inDispatch {
-		g.inbox, g.inDispatch = append(g.inbox, <-g.dispatched), false
+		g.inbox = append(g.inbox, <-g.dispatched)
+		g.inDispatch = false
 	}
 	if !g.lines.HasLine() {
 		g.deliver()
@@ -150,7 +151,8 @@ var ErrInput = errors.New("maelstrom: stdin")
 
 // route passes a message to Run, or deals with it.
 func (g *gate) route(line []byte, m jsonl.Message) {
-	s, typ := g.server, m.Body.Type()
+	s := g.server
+	typ := m.Body.Type()
 	switch handle := g.handlers[typ]; {
 	case m.Src == "":
 		s.Drops.Add(drops.NoSource)
@@ -171,7 +173,8 @@ func (g *gate) route(line []byte, m jsonl.Message) {
 		g.inbox = append(g.inbox, delivery{handle, m.Src, m.Body.Clone()})
 	default:
 		g.pass(line)
-		g.inDispatch, g.body = true, m.Body
+		g.inDispatch = true
+		g.body = m.Body
 	}
 }
 

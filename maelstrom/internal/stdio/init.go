@@ -39,7 +39,8 @@ func (s *server) handleInit() error {
 		ID: s.client.ID(), Nodes: s.client.NodeIDs(), Send: s.sendToPeer,
 	})
 	if err == nil {
-		s.backend, s.initAt = node, time.Now()
+		s.backend = node
+		s.initAt = time.Now()
 	}
 	return err
 }
@@ -63,7 +64,9 @@ func (s *server) handleRepeatedInit(m jsonl.Message) {
 
 func parseInit(m jsonl.Message) (body maelstrom.InitMessageBody, err error) {
 	f := jsonl.Fields{Object: m.Body}
-	body.Type, body.NodeID, body.NodeIDs = "init", f.Name("node_id"), f.Names("node_ids")
+	body.Type = "init"
+	body.NodeID = f.Name("node_id")
+	body.NodeIDs = f.Names("node_ids")
 	id, hasID := m.Body.Int("msg_id")
 	body.MsgID = int(id)
 	switch {

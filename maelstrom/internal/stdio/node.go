@@ -77,7 +77,8 @@ func Run(ctx context.Context, in io.Reader, out io.Writer, cfg Config) error {
 
 func newServer(in io.Reader, out io.Writer, cfg Config) *server {
 	s := &server{Config: cfg, client: maelstrom.NewNode(), budget: bounded.NewBudget(requestBudget)}
-	s.gate, s.output = newGate(s, in), newOutput(out, cfg.Drops)
+	s.gate = newGate(s, in)
+	s.output = newOutput(out, cfg.Drops)
 	s.client.Stdin, s.client.Stdout = s.gate, s.output
 	dropClientLog()
 
