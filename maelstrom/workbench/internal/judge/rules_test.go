@@ -26,7 +26,7 @@ type ruleCase struct {
 	want     string
 }
 
-// checkRule also requires that the rule finds the same again, and leaves the history as it was.
+// checkRule also requires that the table has the rule, and that the rule leaves the evidence alone.
 func checkRule(t *testing.T, rule func(*Evidence) []cause, cases map[string]ruleCase) {
 	t.Helper()
 	t.Parallel()
@@ -36,6 +36,10 @@ func checkRule(t *testing.T, rule func(*Evidence) []cause, cases map[string]rule
 		found := rule(c.evidence)
 		if got := describe(reported(found)); got != c.want {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+		inTable := describe(reported(c.evidence.applyRules()))
+		if !strings.Contains(inTable, c.want) {
+			t.Errorf("%s: the table finds only %q", name, inTable)
 		}
 		again := rule(c.evidence)
 		if !reflect.DeepEqual(found, again) || !reflect.DeepEqual(ops, c.evidence.History.Ops) {
