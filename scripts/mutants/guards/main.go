@@ -84,7 +84,8 @@ func main() {
 	if ctx.Err() != nil {
 		err = errors.New("interrupted")
 	}
-	if stop(); err != nil {
+	stop()
+	if err != nil {
 		fmt.Fprintln(os.Stderr, "guards:", err)
 		os.Exit(1)
 	}
@@ -199,7 +200,8 @@ func (o options) addTests(
 		}
 		for _, t := range tests {
 			isWanted := t.matches(run) && !t.matches(skip)
-			if isWanted && slices.Contains(whole, pkg) || slices.Contains(named, t.String()) {
+			judgesPackage := isWanted && slices.Contains(whole, pkg)
+			if judgesPackage || slices.Contains(named, t.String()) {
 				s.tests = append(s.tests, t)
 			}
 		}
