@@ -402,3 +402,22 @@ func TestProcessOrderBesideWeakRealtimeModel(t *testing.T) {
 		}
 	}
 }
+
+func TestTransactionWithoutMicroOperationsMayHaveWrittenAnything(t *testing.T) {
+	for _, test := range []struct {
+		outcome history.Outcome
+		model   isolation.Model
+		want    checker.Verdict
+	}{
+		{history.Info, isolation.Serializable, checker.Unknown},
+		{history.Fail, isolation.ReadUncommitted, checker.Unknown},
+		{history.Fail, isolation.ReadCommitted, checker.Invalid}, // a phantom or an aborted read
+		{history.OK, isolation.ReadUncommitted, checker.Invalid},
+	} {
+		all := transactions{ended(test.outcome, txn(0, 1)), txn(2, 3, r(1, 5))}
+		got := isolation.Checker{Models: []isolation.Model{test.model}}.Check(all)
+		if got.Verdict != test.want {
+			t.Errorf("%+v: got %+v", test, got)
+		}
+	}
+}
