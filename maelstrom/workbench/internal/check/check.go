@@ -152,10 +152,10 @@ func (s *Source) judge(r *Result, in input, opts Options) (err error) {
 	if s.jepsenDir == "" {
 		stored.MayLackItsEnd = s.run == nil && mayLackItsEnd(h)
 		r.Found = stored.Causes()
-	} else if r.Found, err = judgeJepsenRun(stored, s.jepsenDir, in.test); err != nil {
-		return err
+		return nil
 	}
-	return nil
+	r.Found, err = judgeJepsenRun(stored, s.jepsenDir, in.test)
+	return err
 }
 
 // missingOperations returns how the results of a run show that its history is cut off, or "".

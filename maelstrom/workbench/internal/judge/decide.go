@@ -55,7 +55,7 @@ func reported(all []cause) (plain report.Causes) {
 	return plain
 }
 
-// Merge returns the causes that affect a verdict, with equal ones merged.
+// Merge is merge for the tests of the whole bench, which reword the causes of a result.
 func Merge(plain ...report.Cause) report.Causes {
 	var all []cause
 	for _, c := range plain {
@@ -64,7 +64,8 @@ func Merge(plain ...report.Cause) report.Causes {
 	return reported(merge(all))
 }
 
-// merge implements Merge. The first of equal causes remains, with the worst of their verdicts.
+// merge returns the causes that affect a verdict. Of equal causes the first remains, with the worst
+// of their verdicts.
 func merge(all []cause) (merged []cause) {
 	for _, c := range all {
 		if c.isRecorded && slices.ContainsFunc(merged, c.isFoundAgainAs) {

@@ -183,8 +183,11 @@ func (e *Evidence) isMuteAViolation() bool {
 
 // outage reports a running cluster in which no node served a request for a long time.
 func outage(e *Evidence) []cause {
+	if e.Test.Nodes.Cluster == nil {
+		return nil
+	}
 	since, found := e.load().FindAbsence()
-	if !found || e.Test.Nodes.Cluster == nil {
+	if !found {
 		return nil
 	}
 	c := forStrict(testRule("outage"), checker.Invalid, fmt.Sprintf(
