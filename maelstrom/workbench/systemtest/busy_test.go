@@ -195,21 +195,50 @@ func TestStarvationDowngradesOnlyLateCounters(t *testing.T) {
 	}
 }
 
-// maelraft check agrees with a challenge that missed a target while one of its tests was starved.
+// A busy machine excuses a missed target only in the test that has measured it. maelraft check
+// agrees with the challenge.
 func TestCheckKeepsDowngradeOfChallenge(t *testing.T) {
 	t.Parallel()
-	var results []Result
-	for _, starved := range [][]int{nil, {loadPhase}} {
-		r, _ := mustRun(t, "none", toyOptions(t, 0.2), starveIn(starved...))
-		results = append(results, r)
+	for busyTest, want := range []checker.Verdict{checker.Unknown, checker.Invalid} {
+		var results []Result
+		for i := range 2 {
+			prepare := starveIn()
+			if i == busyTest {
+				prepare = starveIn(loadPhase)
+			}
+			r, _ := mustRun(t, "none", toyOptions(t, 0.2), prepare)
+			results = append(results, r)
+		}
+		x := take(t, "3d", toyOptions(t, 1), replaying(results...))
+		if x.err != nil || x.grades.Verdict() != want {
+			t.Fatalf("test %d was busy: %s, %v", busyTest, x.grades.Verdict(), x.err)
+		}
+		for _, r := range results {
+			if code := checkPath(t, r.Store).ExitCode(); code != exit.Code(want) {
+				t.Errorf("test %d was busy: exit code %d", busyTest, code)
+			}
+		}
 	}
-	x := take(t, "3d", toyOptions(t, 1), replaying(results...))
-	if x.err != nil || x.grades.Verdict() != checker.Unknown {
-		t.Fatalf("%s, %v", x.grades.Verdict(), x.err)
-	}
-	for _, r := range results {
-		if code := checkPath(t, r.Store).ExitCode(); code != exit.Unknown {
-			t.Errorf("exit code %d", code)
+}
+
+// A busy machine excuses a stage only if slowness can cause what the stage has missed.
+func TestBusyMachineExcusesOnlySlownessInAStage(t *testing.T) {
+	t.Parallel()
+	crash := func(n *sketch) { n.after(time.Second, func() { n.status = 1 }) }
+	greet := func(n *sketch) { n.every(time.Second, func() { n.tellPeers("hello", nil) }) }
+	for name, c := range map[string]struct {
+		nodes process.Launcher
+		want  checker.Verdict
+	}{
+		"late votes":          {launchPlainRaft("", 150*time.Millisecond, 1), checker.Unknown},
+		"no election timer":   {launchSketch(func(*sketch) {}), checker.Invalid},
+		"a crash":             {launchSketch(crash), checker.Invalid},
+		"unreadable messages": {launchSketch(greet), checker.Invalid},
+	} {
+		o := toyOptions(t, 1).With(Flags{Bin: otherProgram(t), Latency: 400, TimeLimit: 30})
+		x := take(t, "raft-election", o, toys(t, using(c.nodes), starveIn(loadPhase)), "--time-limit")
+		if got := x.grades.Verdict(); got != c.want || x.results[0].Busy == "" {
+			t.Errorf("%s: %s, on a machine with %q\n%s", name, got, x.results[0].Busy, x.text)
 		}
 	}
 }

@@ -224,3 +224,15 @@ func TestBusyMachineExplainsATimeoutButNoCrash(t *testing.T) {
 		}
 	}
 }
+
+// A test under faults may be unknown, but not because a busy machine has excused a finding.
+func TestExcusedTestUnderFaultsIsNoPass(t *testing.T) {
+	t.Parallel()
+	for _, excused := range []bool{false, true} {
+		r := report.Result{Verdict: checker.Unknown, Excused: excused, Raft: &report.Raft{}}
+		checks := Checks(verdictChecks(Faults, r))
+		if checks.Passed() == excused || !checks.MayBeSlow(r) {
+			t.Errorf("excused: %v: %+v", excused, checks)
+		}
+	}
+}

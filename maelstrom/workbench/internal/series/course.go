@@ -97,7 +97,8 @@ func (x challengeRunner) stageTests(s course.Stage) []options.Request {
 }
 
 func (x challengeRunner) validateCourse(stages []course.Stage) error {
-	if err := x.refuse("the Raft course", "--scenario", "--nemesis", "--final-reads"); err != nil {
+	err := x.refuse("the Raft course", "--scenario", "--nemesis", "--final-reads", "--max-outage")
+	if err != nil {
 		return err
 	}
 	for _, s := range stages {
@@ -218,15 +219,23 @@ func cannotStart(s course.Stage, results []store.Result, err error) bool {
 
 // gradeOfStage returns the grade of a stage's tests. err is why the last one has no verdict.
 func gradeOfStage(s course.Stage, checks course.Checks, results []store.Result, err error) Stage {
-	verdict := failedVerdict(results)
-	if checks.Passed() {
-		verdict = checker.Valid
-	}
-	g := newStageGrade(s.Name, verdict, checks, results, err)
+	g := newStageGrade(s.Name, stageVerdict(checks, results), checks, results, err)
 	for i := range g.Tests { // only the last test can be missing
 		g.Tests[i].name = string(s.Tests()[i])
 	}
 	return g
+}
+
+// stageVerdict returns the verdict of a stage. A stage ends with its first failed test, so a busy
+// machine matters only in the last one.
+func stageVerdict(checks course.Checks, results []store.Result) checker.Verdict {
+	switch n := len(results); {
+	case checks.Passed():
+		return checker.Valid
+	case n > 0 && isExcusable(results[n-1]) && checks.MayBeSlow(results[n-1].Result):
+		return checker.Unknown
+	}
+	return checker.Invalid
 }
 
 // addHints adds the hints for a stage of the course. It follows the search, which can replace them.

@@ -169,7 +169,7 @@ func (s score) strictly() (store.Result, bool) {
 // verdict returns the worst verdict of the tests, or invalid if a target was missed.
 func (s score) verdict() checker.Verdict {
 	if !s.passed() {
-		return failedVerdict(s.results)
+		return s.failedVerdict()
 	}
 	verdict := checker.Valid
 	for _, r := range s.results {
@@ -272,13 +272,20 @@ func (s score) summary() string {
 	return passed
 }
 
-// failedVerdict returns the verdict of a challenge that is not passed. Its targets rest on timing,
-// so it is unknown if the machine was too busy and no test is invalid.
-func failedVerdict(results []store.Result) checker.Verdict {
-	busy := func(r store.Result) bool { return r.Busy != "" }
-	invalid := func(r store.Result) bool { return r.Verdict == checker.Invalid }
-	if slices.ContainsFunc(results, busy) && !slices.ContainsFunc(results, invalid) {
-		return checker.Unknown
+// failedVerdict returns the verdict of a challenge that is not passed. It is unknown only if a busy
+// machine can explain each miss, in the test that has that miss.
+func (s score) failedVerdict() checker.Verdict {
+	isProof := func(r store.Result) bool {
+		return r.Verdict == checker.Invalid || (!accepted(r) && !isExcusable(r))
 	}
-	return checker.Invalid
+	if s.err != nil || slices.ContainsFunc(s.results, isProof) {
+		return checker.Invalid
+	}
+	if len(s.missedTargets()) > 0 && !isExcusable(s.results[0]) {
+		return checker.Invalid
+	}
+	return checker.Unknown
 }
+
+// isExcusable reports whether a test ran on a busy machine, and has not proved the nodes wrong.
+func isExcusable(r store.Result) bool { return r.Busy != "" && r.Verdict != checker.Invalid }

@@ -20,7 +20,7 @@ func showGrade(s course.Stage, test course.Test, page report.Story) report.Story
 		return page
 	}
 	missed := firstMissed(checks, s.Hints(checks, *r))
-	missed.Verdict = failedVerdict([]store.Result{{Result: *r}})
+	missed.Verdict = stageVerdict(checks, []store.Result{{Result: *r}})
 	if r.Verdict == missed.Verdict && len(r.Findings) > 0 {
 		r.Findings = slices.Clone(r.Findings)
 		if first := &r.Findings[0]; first.Advice == "" {
