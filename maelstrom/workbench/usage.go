@@ -50,7 +50,8 @@ func (TestCommand) FlagGroups() []cli.FlagGroup {
 			"raft", "raft-names", "scenario", "watch-leader", "election-timeout",
 		}},
 		{Title: "Verdict", Flags: []string{
-			"consistency-models", "availability", "final-reads", "max-rss", "maelstrom-quirks",
+			"consistency-models", "availability", "max-outage", "final-reads", "max-rss",
+			"maelstrom-quirks",
 		}},
 		{Title: "Seeds and series", Flags: []string{"seed", "test-count", "seeds", "parallel"}},
 		{Title: "Output", Flags: []string{

@@ -23,6 +23,7 @@ type Facts struct {
 	ChangesMembers bool
 	Calls          []*members.Call  // membership requests
 	Samples        []members.Sample // status replies
+	Leaders        []members.Sample // the first sight of each, until the end of the load
 	Net            network.Stats
 	Late           *clock.Lateness
 	Stood          []Span // pauses of the bench's own process

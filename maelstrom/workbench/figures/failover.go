@@ -16,14 +16,17 @@ const (
 	settleBase      = 20 * time.Millisecond
 )
 
-// Outages measures how long writes stopped after a fault isolated the leader.
+func (m *Facts) settleTime() time.Duration { return settleLatencies*m.Latency + settleBase }
+
+// Outages measures the failovers: how long writes stopped after a fault isolated the leader. Only
+// results.json has these times. The output shows an [Outage], which needs no known leader.
 //
-// An outage starts with a fault that leaves the leader without two-way links to a majority. It ends
+// A failover starts with a fault that leaves the leader without two-way links to a majority. It ends
 // with the next served write or cas on the majority's side, that is, at a node with a two-way link
-// to a node that has a majority. An operation that was in flight at the fault ends the outage only
+// to a node that has a majority. An operation that was in flight at the fault ends the failover only
 // if it completes at least four mean latencies plus 20 ms later. An earlier one may have been
 // committed by the old leader. For nodes without status, that time is at least an election timeout.
-// An outage does not include the time in which further faults leave no majority, because no cluster
+// A failover does not include the time in which further faults leave no majority, because no cluster
 // could serve a write then.
 //
 // On a busy machine a fault may start after the load has ended. It stops no write, and is left out.
@@ -48,7 +51,7 @@ type Outages struct {
 // measureOutages needs the served writes and cas in order of their end.
 func (m *Facts) measureOutages(mutations []*history.Op) Outages {
 	var out Outages
-	settle := settleLatencies*m.Latency + settleBase
+	settle := m.settleTime()
 	// The Raft of Maelstrom's tutorial has no status. Its old leader applies entries on a timer, and
 	// then replies directly to the clients of other nodes.
 	if len(m.Samples) == 0 {

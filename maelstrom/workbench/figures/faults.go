@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"maelraft/maelstrom/internal/base/printable"
 	"maelraft/maelstrom/workbench/faults"
@@ -33,6 +34,14 @@ type Faults struct {
 	Served        int `json:"served"`
 	Allowed       int `json:"allowed"`
 	AllowedServed int `json:"allowed_served"`
+	// WithoutMajority counts the requests that were not served, and whose node was down or had no
+	// majority at some time before they ended. OtherErrors counts the rest of the unserved ones.
+	WithoutMajority int          `json:"without_majority"`
+	OtherErrors     []ErrorCount `json:"other_errors,omitempty"`
+	// Unresumed counts the tests in which writes stopped and did not resume. StoppedAt is when they
+	// stopped; it is 0 in a sum.
+	Unresumed int           `json:"unresumed,omitempty"`
+	StoppedAt time.Duration `json:"stopped_at_ns,omitempty"`
 }
 
 // CountFaults counts the faults that took effect. f is the result of Measure. routed reports that
@@ -42,6 +51,10 @@ func (m *Facts) CountFaults(requested []string, f Figures, routed bool) Faults {
 		Effective: map[string]int{}, Dropped: m.Net.Dropped + m.Net.Lost, Uncounted: !routed,
 		Requests: f.Operations.Total, Served: f.Operations.Served,
 		Allowed: f.Servable, AllowedServed: f.ServableServed,
+	}
+	m.countRequests(&c)
+	if at, found := m.findLastingStop(); found {
+		c.Unresumed, c.StoppedAt = 1, at
 	}
 	for _, name := range requested {
 		c.Effective[name] = 0
@@ -91,6 +104,10 @@ func (f *Faults) Add(other Faults) {
 	f.Dropped, f.Talked = f.Dropped+other.Dropped, f.Talked || other.Talked
 	f.Requests, f.Served = f.Requests+other.Requests, f.Served+other.Served
 	f.Allowed, f.AllowedServed = f.Allowed+other.Allowed, f.AllowedServed+other.AllowedServed
+	f.WithoutMajority += other.WithoutMajority
+	f.OtherErrors = mergeByCode(slices.Concat(f.OtherErrors, other.OtherErrors))
+	f.Unresumed += other.Unresumed
+	f.StoppedAt = 0
 }
 
 // maxGuesses is how many guesses a result spells out.
@@ -111,8 +128,23 @@ func (f Faults) GuessNotes() []string {
 	return notes
 }
 
-// Notes returns a line that says what a valid test withstood, or nil if no fault was requested.
-func (f Faults) Notes() []string {
+// Notes says what a valid test withstood, and whether its writes stopped for good.
+func (f Faults) Notes() []string { return append(f.effectNotes(), f.stopNotes()...) }
+
+func (f Faults) stopNotes() []string {
+	switch {
+	case f.Unresumed == 0:
+		return nil
+	case f.StoppedAt > 0:
+		return []string{fmt.Sprintf("Writes did not resume: from %.1f s on, none succeeded at a "+
+			"majority.", f.StoppedAt.Seconds())}
+	}
+	return []string{fmt.Sprintf("In %s, writes stopped and did not resume.",
+		printable.Count(f.Unresumed, "test", "tests"))}
+}
+
+// effectNotes returns a line with the faults that took effect, or nil if none was requested.
+func (f Faults) effectNotes() []string {
 	if len(f.Effective) == 0 && f.Planned {
 		return []string{"The plan has no fault."}
 	}
@@ -138,29 +170,18 @@ func (f Faults) Notes() []string {
 	if len(counted) == 1 {
 		counted[0] = only
 	}
-	text := fmt.Sprintf("Withstood %s (%s)",
+	text := fmt.Sprintf("%s (%s)",
 		printable.Count(total, "fault", "faults"), strings.Join(counted, ", "))
 	if !f.Uncounted {
 		text += " and " + printable.Count(f.Dropped, "dropped message", "dropped messages")
 	}
-	text += ", and served " + f.served() + "."
+	if f.Unresumed > 0 {
+		text = "Tested with " + text + "."
+	} else {
+		text = "Withstood " + text + "."
+	}
 	if len(idle) > 0 {
 		text += " No effect: " + printable.List(idle) + "."
 	}
 	return []string{text}
-}
-
-// served counts the served requests. Nodes that need no majority may also serve those that are not
-// servable.
-func (f Faults) served() string {
-	switch {
-	case f.Served == f.Requests:
-		return fmt.Sprintf("all %d requests", f.Requests)
-	case f.Allowed == 0:
-		return fmt.Sprintf("%d of %d requests, although no node had a majority",
-			f.Served, f.Requests)
-	case f.AllowedServed == f.Allowed:
-		return fmt.Sprintf("all %d requests that the faults allowed", f.Allowed)
-	}
-	return fmt.Sprintf("%d of the %d requests that the faults allowed", f.AllowedServed, f.Allowed)
 }

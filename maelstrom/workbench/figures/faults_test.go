@@ -3,34 +3,37 @@ package figures
 import (
 	"strings"
 	"testing"
-)
 
-func TestFaultsCountTheRequestsThatTheyAllowed(t *testing.T) {
-	for want, f := range map[string]Faults{
-		"messages, and served all 9 requests.":       {Served: 9, Allowed: 5, AllowedServed: 5},
-		"all 5 requests that the faults allowed.":    {Served: 7, Allowed: 5, AllowedServed: 5},
-		"of the 5 requests that the faults allowed.": {Served: 7, Allowed: 5, AllowedServed: 4},
-		"although no node had a majority.":           {Served: 7},
-		"(kill), and served all 9 requests.":         {Served: 9, Uncounted: true},
-	} {
-		f.Requests, f.Effective = 9, map[string]int{"kill": 1}
-		if got := f.Notes()[0]; !strings.HasSuffix(got, want) {
-			t.Errorf("%q does not end with %q", got, want)
-		}
-	}
-}
+	"maelraft/maelstrom/workbench/history"
+)
 
 func TestFaultsOfSeveralTestsAddUp(t *testing.T) {
 	one := Faults{
 		Effective: map[string]int{"kill": 0, "loss": 1}, Dropped: 3,
-		Requests: 9, Served: 7, Allowed: 5, AllowedServed: 4,
+		Requests: 9, Served: 7, WithoutMajority: 1, OtherErrors: []ErrorCount{{history.Timeout, 1, ""}},
 	}
 	sum := one
 	sum.Add(Faults{})
 	sum.Add(one)
-	const want = "Withstood 2 faults (loss) and 6 dropped messages, and served 8 of the 10 " +
-		"requests that the faults allowed. No effect: kill."
-	if got := sum.Notes()[0]; got != want || one.Effective["loss"] != 1 {
+	const want = "Withstood 2 faults (loss) and 6 dropped messages. No effect: kill. " +
+		"Served 14 of 18 requests. Of the other 4, 2 went to a node without a majority, and 2 " +
+		"timed out."
+	got := strings.Join(append(sum.Notes(), sum.ServedNotes(Unserved{Count: 4})...), " ")
+	if got != want || one.Effective["loss"] != 1 {
 		t.Errorf("%s\nThe first test now has %v.", got, one.Effective)
+	}
+}
+
+func TestNoFaultIsWithstoodUnlessWritesResume(t *testing.T) {
+	f := Faults{Effective: map[string]int{"kill": 1}, Uncounted: true, Unresumed: 1, StoppedAt: sec}
+	const one = "Tested with 1 fault (kill). " +
+		"Writes did not resume: from 1.0 s on, none succeeded at a majority."
+	if got := strings.Join(f.Notes(), " "); got != one {
+		t.Error(got)
+	}
+	f.Add(Faults{Effective: map[string]int{"kill": 1}})
+	const sum = "Tested with 2 faults (kill). In 1 test, writes stopped and did not resume."
+	if got := strings.Join(f.Notes(), " "); got != sum {
+		t.Error(got)
 	}
 }

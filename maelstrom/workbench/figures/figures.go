@@ -47,13 +47,19 @@ type Figures struct {
 	// every node that could lead. It needs no status replies. It leaves out the operations that
 	// were invoked before any was served, because they waited for the first election.
 	LatencyDirect map[string]Quantiles `json:"latency_direct_ms"`
-	// Outages are measured for the faults at whose start the leader was known.
+	// LongestOutage is the one time for an outage that a result shows, and that --max-outage limits.
+	LongestOutage Outage `json:"longest_outage"`
+	// NewLeaders counts the leaders that the nodes have elected after the first, as far as their
+	// status replies or their messages show them.
+	NewLeaders int `json:"new_leaders"`
+	// Outages are the failovers, for the faults at whose start the leader was known.
 	Outages Outages `json:"outages"`
 	// Membership is nil without the membership nemesis.
 	Membership *Membership `json:"membership,omitempty"`
 	// Kills counts processes that the kill nemesis ended, by its target.
 	Kills map[string]Kills `json:"kills,omitempty"`
-	// LongestGapMS is the longest time without a served write or cas.
+	// LongestGapMS is the longest time without a served write or cas at any node, whatever the
+	// reason.
 	LongestGapMS float64 `json:"longest_gap_ms"`
 	// Messages has the message counts. The next four fields divide the messages between nodes by
 	// numbers of operations.
@@ -185,6 +191,8 @@ func (m *Facts) Measure() Figures {
 	f.OKShare = Share(float64(f.Operations.OK), total)
 	f.ServedShare = Share(float64(f.Operations.Served), total)
 	f.ServableShare = Share(float64(f.ServableServed), f.Servable)
+	f.LongestOutage = m.LongestOutage()
+	f.NewLeaders = max(len(m.Leaders)-1, 0)
 	f.Outages = m.measureOutages(mutations)
 	f.Kills = countKills(m.Phases)
 	f.UnknownPerNodeCut = Share(float64(f.UnknownOutcomes), f.Outages.NodesCutFromLeader)

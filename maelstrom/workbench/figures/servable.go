@@ -18,6 +18,8 @@ type Span struct{ From, To time.Duration }
 
 func (a Span) overlaps(b Span) bool { return a.From < b.To && b.From < a.To }
 
+func (a Span) contains(at time.Duration) bool { return a.From <= at && at < a.To }
+
 // forever ends spans that last until the end of the test and beyond.
 const forever = time.Duration(1<<63 - 1)
 
@@ -127,6 +129,33 @@ func (s *servability) isUndisturbed(node string, during Span) bool {
 		!slices.ContainsFunc(s.severe, during.overlaps)
 }
 
+// connectedUntil returns when a node stops being connected and running, or when one of the
+// interruptions starts. It returns from if that is already so at that time.
+func (s *servability) connectedUntil(
+	node string, from time.Duration, interruptions ...Span,
+) time.Duration {
+	until := from
+	for _, sp := range s.spans[node] {
+		if sp.contains(from) {
+			until = sp.To
+		}
+	}
+	for _, spans := range [][]Span{s.down[node], s.paused[node], interruptions} {
+		for _, sp := range spans {
+			if from < sp.To {
+				until = min(until, max(sp.From, from))
+			}
+		}
+	}
+	return until
+}
+
+// isInMinority reports whether other nodes were connected at a time, but this one was not.
+func (s *servability) isInMinority(node string, at time.Duration) bool {
+	isThen := func(sp Span) bool { return sp.contains(at) }
+	return slices.ContainsFunc(s.majority, isThen) && !slices.ContainsFunc(s.spans[node], isThen)
+}
+
 // withMajority returns for how much of a time some node was connected.
 func (s *servability) withMajority(during Span) (sum time.Duration) {
 	for _, sp := range s.majority {
@@ -138,7 +167,7 @@ func (s *servability) withMajority(during Span) (sum time.Duration) {
 // losesMajorityForGood reports whether the rest of the load ends without a majority, and has had
 // none for long enough to elect a leader.
 func (s *servability) losesMajorityForGood(rest Span) bool {
-	hasEnd := func(sp Span) bool { return sp.From <= rest.To && rest.To < sp.To }
+	hasEnd := func(sp Span) bool { return sp.contains(rest.To) }
 	return !slices.ContainsFunc(s.majority, hasEnd) && s.withMajority(rest) < s.election
 }
 

@@ -305,16 +305,16 @@ func joinFiles(names ...string) (string, error) {
 // tiles returns the headline statistics, the most important first.
 func tiles(r Result) []tile {
 	f := r.Figures
-	outage := tile{"Longest time without a write", fmt.Sprintf("%.0f", f.LongestGapMS), "ms", "between two served operations other than reads"}
-	if o := f.Outages; o.LeaderLost > 0 {
-		outage = tile{
-			"Longest outage", fmt.Sprintf("%.0f", o.LongestMS), "ms",
-			fmt.Sprintf("from losing the leader to the next write; median of %d: %.0f ms; %d did not recover", o.LeaderLost, o.MedianMS, o.Unended),
-		}
-	}
 	list := []tile{
-		servedTile(f),
-		outage,
+		{
+			"Served", ratio(100*f.ServedShare, f.Operations.Total), "%",
+			fmt.Sprintf("%d of %d requests", f.Operations.Served, f.Operations.Total),
+		},
+		{
+			"Longest outage", fmt.Sprintf("%.0f", f.LongestOutage.MS()), "ms",
+			fmt.Sprintf("from %.1f s on; a connected majority served no write",
+				f.LongestOutage.From.Seconds()),
+		},
 		{"Operations", fmt.Sprint(f.Operations.Total), "", fmt.Sprintf(
 			"in %.1f s, %.1f per second; %s",
 			f.Seconds, perSecond(f), describeEnds(f.Operations, "refused"))},
@@ -336,20 +336,6 @@ func tiles(r Result) []tile {
 		})
 	}
 	return append(list, tile{"Protocol violations", fmt.Sprint(r.ViolationCount), "", "lines that Maelstrom's protocol does not allow"})
-}
-
-// servedTile returns the share of the servable requests that were served. If none was servable, it
-// returns the share of all requests.
-func servedTile(f figures.Figures) tile {
-	ofAll := ratio(100*f.ServedShare, f.Operations.Total)
-	if f.Servable == 0 {
-		note := fmt.Sprintf("%d of %d requests", f.Operations.Served, f.Operations.Total)
-		return tile{"Served", ofAll, "%", note}
-	}
-	return tile{
-		"Served of servable", ratio(100*f.ServableShare, f.Servable), "%",
-		fmt.Sprintf("%d of %d; %s %% of all requests", f.ServableServed, f.Servable, ofAll),
-	}
 }
 
 // describeEnds counts the operations by how they ended, under the names that the charts and the

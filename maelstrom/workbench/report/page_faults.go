@@ -27,7 +27,8 @@ type faultRow struct {
 	From, To time.Duration
 	Leader   string
 	Who      string
-	Outage   string
+	Outage   string // the longest that overlaps the fault
+	Lost     bool   // see faultData
 }
 
 // faultData is a fault in the charts.
@@ -41,7 +42,7 @@ type faultData struct {
 }
 
 func (f faultRow) data() faultData {
-	return faultData{f.Number, f.Kind, millis(f.From), millis(f.To), f.Who, f.Outage != ""}
+	return faultData{f.Number, f.Kind, millis(f.From), millis(f.To), f.Who, f.Lost}
 }
 
 // Lasted is how long the fault was active.
@@ -57,21 +58,22 @@ func (s Story) phaseEnd(i int) time.Duration {
 
 func faultRows(s Story) ([]faultRow, string) {
 	var rows []faultRow
-	number, lost := 0, 0
-	outages := s.Result.Figures.Outages.Each
+	number := 0
+	outages := s.FindOutages()
 	for i, p := range s.Phases {
 		if p.Kind == "" {
 			continue
 		}
 		number++
+		if number > maxFaults {
+			continue
+		}
 		row := faultRow{Number: number, Kind: p.Kind, From: p.At, To: s.phaseEnd(i), Leader: p.Leader, Who: clip(describeTargets(p, s.Nodes), maxWho)}
-		if p.StartsFault() && s.TakesLeader(p) && lost < len(outages) {
-			row.Outage = fmt.Sprintf("%.0f ms", outages[lost])
-			lost++
+		row.Lost = p.StartsFault() && p.At <= s.End && s.TakesLeader(p)
+		if o := figures.Longest(outages, figures.Span{From: row.From, To: row.To}); o.Length > 0 {
+			row.Outage = fmt.Sprintf("%.0f ms", o.MS())
 		}
-		if number <= maxFaults {
-			rows = append(rows, row)
-		}
+		rows = append(rows, row)
 	}
 	if number > maxFaults {
 		return rows, fmt.Sprintf("The first %d of %d faults are listed and shaded.", maxFaults, number)

@@ -118,7 +118,7 @@ func TestPageIsSafeAndSelfContained(t *testing.T) {
 		}
 	}
 	for _, says := range []string{
-		"<h1>Invalid</h1>", "srcdoc=", "maelraft test", "Served of servable", "n0 n1 | n2 n3 n4", protocol.AskLine, "no order explains it", "n1: Traceback",
+		"<h1>Invalid</h1>", "srcdoc=", "maelraft test", "Longest outage", "n0 n1 | n2 n3 n4", protocol.AskLine, "no order explains it", "n1: Traceback",
 		"at 6.667 s", "around the first violation, around the start of 2 of 2 faults", "messages.jsonl holds all of them",
 	} {
 		if !strings.Contains(text, says) {

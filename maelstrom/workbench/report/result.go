@@ -3,7 +3,6 @@ package report
 import (
 	"fmt"
 	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 
@@ -59,6 +58,8 @@ type Result struct {
 	Figures figures.Figures `json:"figures"`
 	// Faults says which faults took effect. It is zero for a run in virtual time.
 	Faults figures.Faults `json:"faults,omitzero"`
+	// MaxOutage is the value of --max-outage, or 0.
+	MaxOutage time.Duration `json:"max_outage_ns,omitempty"`
 	// LastCut is the partition that a challenge has added to the random ones, or nil.
 	LastCut *LastCut `json:"last_cut,omitempty"`
 	// StaleFrom is the time from which a challenge has made seq-kv as stale as it may be. It is 0
@@ -95,32 +96,6 @@ func (r Result) page() string {
 		}
 	}
 	return filepath.Join(r.Store, PageFile)
-}
-
-// Remarks returns what a valid verdict alone would hide: the faults that the nodes withstood, the
-// longest failover, the requests that were not served, and null lists.
-func (r Result) Remarks() []string {
-	remarks := slices.Concat(r.Faults.Notes(), r.Faults.GuessNotes(), r.outageNotes(),
-		r.LastCut.Notes(), r.stalenessNotes(), r.Unserved.Notes())
-	if r.NullLists > 0 {
-		remarks = append(remarks, fmt.Sprintf("%s null, which counts as an empty list.",
-			printable.Count(r.NullLists, "reply has", "replies have")))
-	}
-	return remarks
-}
-
-// outageNotes returns a sentence with the longest failover, or nil if there was none.
-func (r Result) outageNotes() []string {
-	o := r.Figures.Outages
-	if !r.hasLeader() || o.LeaderLost == 0 {
-		return nil
-	}
-	text := fmt.Sprintf("Writes stopped for up to %.0f ms when the majority lost its leader",
-		o.LongestMS)
-	if o.Unended > 0 {
-		text += fmt.Sprintf("; %d of %d times they did not resume", o.Unended, o.LeaderLost)
-	}
-	return []string{text + "."}
 }
 
 // hasLeader reports whether the nodes are assumed to have a leader. Otherwise majorities and

@@ -109,12 +109,7 @@ func reportOperations(b *strings.Builder, r Result) {
 	if r.Workload == "lin-kv" {
 		served += " (ok, or refused with error 20 or 22)"
 	}
-	printable.Fprintf(b, "%s: %s of all requests", served, percent(f.ServedShare))
-	if r.hasLeader() && f.Servable > 0 {
-		printable.Fprintf(b, "; %s of the %d that the faults allowed",
-			percent(f.ServableShare), f.Servable)
-	}
-	fmt.Fprintln(b)
+	printable.Fprintf(b, "%s: %s of all requests\n", served, percent(f.ServedShare))
 	halted := ""
 	if f.UnansweredHalted > 0 {
 		halted = fmt.Sprintf(" (%d at nodes that were paused or killed)", f.UnansweredHalted)
@@ -173,7 +168,10 @@ func reportFaults(b *strings.Builder, r Result) {
 	f := r.Figures
 	o := f.Outages
 	printable.Fprintf(b, "\nLongest time without a served write "+
-		"(any operation but a read): %.0f ms\n", f.LongestGapMS)
+		"at a connected majority: %.0f ms\n", f.LongestOutage.MS())
+	if f.NewLeaders > 0 {
+		printable.Fprintf(b, "New leaders: %d\n", f.NewLeaders)
+	}
 	reportMembership(b, f.Membership)
 	if o.Cuts == 0 {
 		return
@@ -186,15 +184,13 @@ func reportFaults(b *strings.Builder, r Result) {
 	case !r.hasLeader():
 		fmt.Fprintln(b)
 	case o.LeaderKnown == 0:
-		fmt.Fprint(b, "; none began with a known leader, so outages are not measured\n")
+		fmt.Fprint(b, "; none began with a known leader\n")
 	case o.LeaderLost == 0:
 		printable.Fprintf(b,
 			"; none of the %d with a known leader left a majority without a leader\n",
 			o.LeaderKnown)
 	default:
-		printable.Fprintf(b, "; %d separated the leader from the majority: "+
-			"writes stopped for %.0f ms (median), %.0f ms (longest), %d did not recover\n",
-			o.LeaderLost, o.MedianMS, o.LongestMS, o.Unended)
+		printable.Fprintf(b, "; %d separated the leader from the majority\n", o.LeaderLost)
 	}
 	printable.Fprintf(b, "  writes with unknown outcome: %d", f.UnknownOutcomes)
 	if o.NodesCutFromLeader > 0 {

@@ -60,7 +60,7 @@ func TestResultOfAChallengeNamesItsCut(t *testing.T) {
 		sender sender
 		want   []string
 	}{
-		{gossiping, []string{"VALID\n  Withstood ", " requests.\n  " + note}},
+		{gossiping, []string{"VALID\n  Withstood ", " messages.\n  " + note}},
 		{retrying(0), []string{"INVALID", note}},
 	} {
 		o := toyOptions(t, 4).With(Flags{Rate: 20})

@@ -25,18 +25,18 @@ func failThrice(n *sketch) {
 
 func TestPassCountsUnservedRequests(t *testing.T) {
 	t.Parallel()
-	const ofOne, ofTwo = "not served; 2 got error 13", "not served; 4 got error 13"
+	const ofOne, ofTwo = "Of the other 3, 2 got error 13", "Of the other 6, 4 got error 13"
 	node := using(launchSketch(failThrice))
 	r, text := mistake{node: failThrice}.run(t, "unique-ids")
-	wantInAnswer(t, text, "VALID\n  3 of ", ofOne, `"disk full"`)
+	wantInAnswer(t, text, "VALID\n  Served 97 of 100 ", ofOne, `"disk full"`)
 	if !strings.Contains(readFile(t, r.Store, report.PageFile), ofOne) {
 		t.Error("the report does not count them")
 	}
-	wantInAnswer(t, outputOfCheck(t, r.Store), "3 of ", ofOne)
-	wantInAnswer(t, sketchCampaign(t, "unique-ids", failThrice, failThrice), "6 of ", ofTwo)
+	wantInAnswer(t, outputOfCheck(t, r.Store), "3 of 100 requests were not served; 2 got error 13")
+	wantInAnswer(t, sketchCampaign(t, "unique-ids", failThrice, failThrice), ofTwo)
 
 	withQuirks := toyOptions(t, 1).With(Flags{MaelstromQuirks: true}) // 6b then has two tests
-	wantInAnswer(t, take(t, "6b", withQuirks, replaying(r)).text, "6 of ", ofTwo)
+	wantInAnswer(t, take(t, "6b", withQuirks, replaying(r)).text, ofTwo)
 
 	o := maelstromOptions(t, "-n n0 --concurrency 2 --rate 50 --time-limit 1")
 	o.Workload = "unique-ids"

@@ -1,6 +1,7 @@
 package systemtest
 
 import (
+	"fmt"
 	"regexp"
 	"strings"
 	"testing"
@@ -13,8 +14,8 @@ func TestPassSaysWhatItWithstood(t *testing.T) {
 	const (
 		noEffect = `^No fault had an effect, and no message was dropped\.$`
 		noTalk   = `^No fault had an effect\. No node sent a message directly to another\.$`
-		dropped  = ` and [1-9]\d* dropped messages, and served all \d+ requests\.`
-		intact   = ` and 0 dropped messages, and served all \d+ requests\.`
+		dropped  = ` and [1-9]\d* dropped messages\.`
+		intact   = ` and 0 dropped messages\.`
 	)
 	talking := counterReplica(backingOff(settle / 2))
 	silent := inService("lin-kv", func(*storedCounter) {})
@@ -48,6 +49,9 @@ func TestPassSaysWhatItWithstood(t *testing.T) {
 				t.Errorf("%q does not match %s", line, c.want)
 			}
 			wantInAnswer(t, text, "VALID\n", line)
+			if line != "" {
+				wantInAnswer(t, text, "Served ", fmt.Sprintf(" %d requests.", r.Figures.Operations.Total))
+			}
 			if !strings.Contains(readFile(t, r.Store, report.PageFile), line) {
 				t.Error("the report lacks the line")
 			}

@@ -145,8 +145,9 @@ func TestFiguresOfAllTests(t *testing.T) {
 				Operations: figures.Counts{Total: 10, OK: 1}, ServedShare: x / 10,
 				Servable: 4, ServableShare: x / 4,
 				Unanswered: 2, UnansweredHalted: 1, UnknownOutcomes: 1, LongestGapMS: 100 * x,
-				Outages:      figures.Outages{Each: []float64{x, 10 * x}, NodesCutFromLeader: 2},
-				ServersPerOK: x, Kills: map[string]figures.Kills{"all": {Times: 1, Nodes: 3}},
+				Outages:       figures.Outages{Each: []float64{x, 10 * x}, NodesCutFromLeader: 2},
+				LongestOutage: figures.Outage{Length: time.Duration(x) * time.Second},
+				ServersPerOK:  x, Kills: map[string]figures.Kills{"all": {Times: 1, Nodes: 3}},
 				Latency: p50(2 * x), LatencyAtLeader: p50(x), LatencyAtFollowers: p50(3 * x),
 			},
 		})
@@ -160,8 +161,7 @@ Figures of 3 tests with 30 operations
   served of servable   median 50.00 %, least 25.00 %
   timed out            6 (3 at nodes that were paused or killed)
   unknown outcomes     0.50 per node cut off from the leader
-  outages              6, median 6 ms, longest 30 ms
-  longest write gap    median 200 ms
+  longest outage       median 2000 ms, most 3000 ms
   read latency         median 4.0 ms, at the leader 2.0, at followers 6.0
   messages per ok      median 2.0 between nodes
   kills                9 processes (3 faults): one 0 (0), leader 0 (0), minority 0 (0), majority 0 (0), all 9 (3)

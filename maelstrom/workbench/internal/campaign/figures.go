@@ -17,13 +17,14 @@ type Figures struct {
 	Operations int `json:"operations"`
 	Violations int `json:"violations"`
 	// The next fields have one value from each test; see figures.Figures.
-	ServedShare   Spread `json:"served_share"`
-	ServableShare Spread `json:"servable_share"`
-	LongestGapMS  Spread `json:"longest_gap_ms"`
-	ServersPerOK  Spread `json:"servers_per_ok"`
+	ServedShare     Spread `json:"served_share"`
+	ServableShare   Spread `json:"servable_share"`
+	LongestGapMS    Spread `json:"longest_gap_ms"`
+	LongestOutageMS Spread `json:"longest_outage_ms"`
+	ServersPerOK    Spread `json:"servers_per_ok"`
 	// Latency has, by function, the median over the tests of their median latency.
 	Latency map[string]Latency `json:"latency_ms"`
-	// OutageMS has one value for each outage.
+	// OutageMS has one value for each failover; see figures.Outages.
 	OutageMS Spread `json:"outage_ms"`
 
 	Unanswered       int                      `json:"unanswered"`
@@ -62,7 +63,7 @@ type Latency struct {
 
 func combine(outcomes []Outcome) Figures {
 	sum := Figures{Latency: map[string]Latency{}, Kills: map[string]figures.Kills{}}
-	var served, servable, gaps, perOK, outages []float64
+	var served, servable, gaps, longest, perOK, outages []float64
 	all, leader, followers := medians{}, medians{}, medians{}
 	for _, o := range outcomes {
 		f := o.Figures
@@ -90,6 +91,7 @@ func combine(outcomes []Outcome) Figures {
 			perOK = append(perOK, f.ServersPerOK)
 		}
 		gaps = append(gaps, f.LongestGapMS)
+		longest = append(longest, f.LongestOutage.MS())
 		outages = append(outages, f.Outages.Each...)
 		all.add(f.Latency)
 		leader.add(f.LatencyAtLeader)
@@ -98,6 +100,7 @@ func combine(outcomes []Outcome) Figures {
 	sum.ServedShare, sum.ServableShare = spreadOf(served), spreadOf(servable)
 	sum.LongestGapMS, sum.ServersPerOK = spreadOf(gaps), spreadOf(perOK)
 	sum.OutageMS = spreadOf(outages)
+	sum.LongestOutageMS = spreadOf(longest)
 	for name := range all {
 		sum.Latency[name] = Latency{all.of(name), leader.of(name), followers.of(name)}
 	}
@@ -139,10 +142,8 @@ func (f Figures) write(b *strings.Builder) {
 		row("unknown outcomes", "%.2f per node cut off from the leader",
 			float64(f.UnknownOutcomes)/float64(f.NodesCutOff))
 	}
-	if o := f.OutageMS; o.Count > 0 {
-		row("outages", "%d, median %.0f ms, longest %.0f ms", o.Count, o.Median, o.Most)
-	}
-	row("longest write gap", "median %.0f ms", f.LongestGapMS.Median)
+	row("longest outage", "median %.0f ms, most %.0f ms",
+		f.LongestOutageMS.Median, f.LongestOutageMS.Most)
 	for _, name := range slices.Sorted(maps.Keys(f.Latency)) {
 		row(name+" latency", "%s", f.Latency[name].text())
 	}

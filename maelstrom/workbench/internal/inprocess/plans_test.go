@@ -19,7 +19,10 @@ import (
 	"maelraft/maelstrom/workbench/internal/inprocess"
 )
 
-var planCount = flag.Uint64("plans", 20, "how many plans TestOwnNodeIsNeverInvalid draws")
+var (
+	planCount   = flag.Uint64("plans", 20, "how many plans TestOwnNodeIsNeverInvalid draws")
+	outagePlans = flag.Uint64("outage-plans", 4, "how many plans TestOwnNodeKeepsMaxOutage draws")
+)
 
 var workloads = []string{
 	"lin-kv", "txn-list-append", "kafka", "broadcast", "txn-rw-register",
@@ -41,6 +44,30 @@ func TestOwnNodeIsNeverInvalid(t *testing.T) {
 				t.Errorf("the plan:\n%s\n%s", plan, text)
 			}
 		})
+	}
+}
+
+// Our node fails over well within three seconds, and a low rate must not make that seem longer.
+func TestOwnNodeKeepsMaxOutage(t *testing.T) {
+	first := testseed.Get(t)
+	for i := range max(short.Runs(*outagePlans), 1) {
+		for rate, seconds := range map[int]int{1: 150, 30: 12} { // a cas must succeed once
+			seed := first + i
+			t.Run(fmt.Sprintf("seed %d rate %d", seed, rate), func(t *testing.T) {
+				t.Parallel()
+				d := newDraws(seed)
+				d.nodes, d.seconds = oneOf(d, 3, 5), seconds/2
+				// The faults end, so that every plan allows some requests.
+				plan := strings.ReplaceAll(d.planOf(d.partitionOrKill),
+					" end ", fmt.Sprintf(" %ds ", d.seconds))
+				r, text := playPlan(t, plan, fmt.Sprintf("--max-outage 3s --latency 10 --seed %d "+
+					"--rate %d --node-count %d --time-limit %d", seed, rate, d.nodes, seconds))
+				t.Logf("the longest outage lasted %.0f ms", r.Figures.LongestOutage.MS())
+				if r.Verdict != checker.Valid {
+					t.Errorf("the plan:\n%s\n%s", plan, text)
+				}
+			})
+		}
 	}
 }
 
@@ -116,13 +143,25 @@ func (d draws) flags() string {
 }
 
 // plan draws up to five lines. Many last from the start or until the end, as those of users do.
-func (d draws) plan() string {
+func (d draws) plan() string { return d.planOf(d.fault) }
+
+func (d draws) partitionOrKill() string {
+	for {
+		fault := d.fault()
+		kind, _, _ := strings.Cut(fault, " ")
+		if slices.Contains([]string{"partition", "one-way", "kill"}, kind) {
+			return fault
+		}
+	}
+}
+
+func (d draws) planOf(fault func() string) string {
 	var lines []string
 	for range 1 + d.IntN(5) {
 		load := 1000 * d.seconds
 		from := oneOf(d, 0, d.IntN(100), d.IntN(load), d.IntN(load))
 		until := oneOf(d, "end", fmt.Sprintf("%dms", from+oneOf(d, 0, d.IntN(500), d.IntN(load))))
-		lines = append(lines, fmt.Sprintf("%dms %s %s", from, until, d.fault()))
+		lines = append(lines, fmt.Sprintf("%dms %s %s", from, until, fault()))
 	}
 	return strings.Join(lines, "\n")
 }

@@ -48,6 +48,8 @@ func applyWord(o *history.Op, word string) {
 		o.Operation = &linkv.Read{}
 	case "write":
 		o.Operation = &linkv.Write{}
+	case "cas":
+		o.Operation = &linkv.CAS{}
 	case "crash":
 		o.Operation, o.Outcome = &kafka.Crash{}, history.Info
 	case "null-set", "empty-set": // as a lenient client records them
@@ -64,6 +66,8 @@ func applyWord(o *history.Op, word string) {
 		o.Outcome, o.Code = history.Fail, 11
 	case "unsupported":
 		o.Outcome, o.Code = history.Fail, 10
+	case "mismatch":
+		o.Outcome, o.Code = history.Fail, history.Precondition
 	case "missing":
 		o.Outcome, o.Code = history.Fail, history.NotFound
 	case "malformed", "garbled": // two rules of the protocol

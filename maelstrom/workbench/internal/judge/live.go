@@ -57,9 +57,11 @@ func (e *Evidence) GiveUp(r *report.Result, saturated bool) {
 	r.Checked.Official.Verdict, r.Checked.Strict.Verdict = checker.Unknown, checker.Unknown
 	causes := failure(e)
 	busy := subject.Of(subject.Busy, "")
-	if e.MayBeStarvation(e.Failure) {
+	switch {
+	case r.Busy == "":
+	case e.MayBeStarvation(e.Failure):
 		causes = append(causes, forBoth(busy, checker.Unknown, r.Busy))
-	} else if saturated && errors.Is(e.Failure, context.DeadlineExceeded) && r.Busy != "" {
+	case saturated && errors.Is(e.Failure, context.DeadlineExceeded):
 		causes = append(causes, forBoth(busy, checker.Unknown,
 			"this machine had no idle CPU time, so the program may not have been scheduled"))
 	}
@@ -73,6 +75,7 @@ func (e *Evidence) GiveUp(r *report.Result, saturated bool) {
 // summarize adds to r what the evidence shows before any rule is applied.
 func (e *Evidence) summarize(r *report.Result) {
 	r.Saturated = e.Saturated
+	r.MaxOutage = e.Test.Rules.MaxOutage
 	r.Finals = e.Finals
 	r.Scenarios = e.Scenarios
 	r.Busy = e.busyReason()

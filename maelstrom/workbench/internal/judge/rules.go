@@ -23,6 +23,7 @@ var rules = []func(*Evidence) []cause{
 	muteNode,          // strictly invalid, or unknown if the machine had no idle CPU time
 	violations,        // strictly invalid
 	failure,           // unknown
+	longOutage,        // strictly invalid
 	outage,            // strictly invalid
 	unservedFinals,    // strictly invalid
 	brokenRaft,        // invalid, or unknown if the messages do not suffice

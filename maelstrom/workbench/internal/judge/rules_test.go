@@ -152,6 +152,21 @@ func TestLowAvailability(t *testing.T) {
 	})
 }
 
+func TestOnlyFailuresOfSlownessExcuseLowAvailability(t *testing.T) {
+	for failure, want := range map[string]timing{
+		"cas mismatch":    anySpeed,
+		"cas unsupported": anySpeed,
+		"cas missing":     loadInTime, // a write may have timed out
+		"write mismatch":  loadInTime, // the node has lost a race at a service
+		"cas timeout":     loadInTime,
+	} {
+		e := evidenceOf("read, read, read timeout, "+failure, leastOK(0.8))
+		if got := lowAvailability(e)[0].timing; got != want {
+			t.Errorf("%s: %d", failure, got)
+		}
+	}
+}
+
 func TestMuteNode(t *testing.T) {
 	const violation = "protocol valid/invalid #1"
 	otherStartsToo := func(e *Evidence) { e.History.Ops[0].Invoked.Time = time.Second }
@@ -168,6 +183,32 @@ func TestMuteNode(t *testing.T) {
 			"mute-node valid/invalid #1",
 		},
 	})
+}
+
+func TestLongOutage(t *testing.T) {
+	limit := func(d time.Duration) edit { return func(e *Evidence) { e.Test.Rules.MaxOutage = d } }
+	const script = "write, write unavailable, write timeout, write"
+	checkRule(t, longOutage, map[string]ruleCase{
+		"no limit":    {evidenceOf(script), ""},
+		"within it":   {evidenceOf(script, limit(3*time.Second+1)), ""},
+		"as long":     {evidenceOf(script, limit(3*time.Second)), "max-outage valid/invalid #1"},
+		"no majority": {evidenceOf(script, limit(time.Second), isolated), ""},
+		"slow writes": {evidenceOf("write", limit(time.Second)), "max-outage valid/invalid"},
+	})
+}
+
+func TestLongOutageNamesWhatItCan(t *testing.T) {
+	limit := func(e *Evidence) { e.Test.Rules.MaxOutage = time.Second }
+	const plain = "a connected majority served no write for 1000 ms between 0.0 s and 1.0 s, and " +
+		"--max-outage is 1s."
+	if got := longOutage(evidenceOf("write", limit))[0].Text; got != plain {
+		t.Error(got)
+	}
+	faulty := func(e *Evidence) { e.Facts.Phases[0].Kind = "loss" }
+	got := longOutage(evidenceOf("write timeout", limit, faulty))[0].Text
+	if !strings.Contains(got, "The last fault before that") || !strings.Contains(got, "1 write") {
+		t.Error(got)
+	}
 }
 
 func TestOutage(t *testing.T) {

@@ -78,14 +78,11 @@ func (e *Evidence) distortsSuccess() bool {
 	return tried == nil || mostTelling(tried).Code == history.Malformed
 }
 
-// crash is the kafka operation that crashes a client on purpose. It never succeeds.
-const crash = "crash"
-
-func isPlannedCrash(o *history.Op) bool { return o.Entry().F == crash }
+func isPlannedCrash(o *history.Op) bool { return o.Entry().F == figures.PlannedCrash }
 
 // neverSucceeded returns the operations of each function that has no success among them.
 func neverSucceeded(ops []*history.Op) []*history.Op {
-	succeeded := map[string]bool{crash: true}
+	succeeded := map[string]bool{figures.PlannedCrash: true}
 	for _, o := range ops {
 		if o.Outcome == history.OK {
 			succeeded[o.Entry().F] = true
@@ -138,8 +135,21 @@ func lowAvailability(e *Evidence) []cause {
 		c = forOfficial(about, checker.Invalid, text)
 	}
 	c.Op = mostTelling(ops)
-	c.timing = loadInTime
+	if bestFraction(ops) >= least {
+		c.timing = loadInTime
+	}
 	return []cause{c}
+}
+
+// bestFraction returns the fraction of operations that might have been ok on a faster machine. A
+// cas that does not match, or a request that a node does not support, fails at any speed.
+func bestFraction(ops []*history.Op) float64 {
+	mayBeOK := func(o *history.Op) bool {
+		isMismatch := o.Served() && o.Code == history.Precondition
+		return !isMismatch && o.Code != history.NotSupported
+	}
+	atAnySpeed := slices.DeleteFunc(slices.Clone(ops), mayBeOK)
+	return figures.Share(float64(len(ops)-len(atAnySpeed)), len(ops))
 }
 
 // okFraction returns the fraction of operations that succeeded, or 1 if there are none.
@@ -179,21 +189,6 @@ func muteNode(e *Evidence) []cause {
 // isMuteAViolation reports whether a node was mute although the machine had time for it.
 func (e *Evidence) isMuteAViolation() bool {
 	return e.mute != nil && !e.StarvedIn(observe.Loading) && !e.Saturated
-}
-
-// outage reports a running cluster in which no node served a request for a long time.
-func outage(e *Evidence) []cause {
-	if e.Test.Nodes.Cluster == nil {
-		return nil
-	}
-	since, found := e.load().FindAbsence()
-	if !found {
-		return nil
-	}
-	c := forStrict(testRule("outage"), checker.Invalid, fmt.Sprintf(
-		"no node served anything for five client timeouts, starting at %.1f s", since.Seconds()))
-	c.timing = loadInTime
-	return []cause{c}
 }
 
 // unservedFinals reports final operations without a result.
@@ -243,7 +238,5 @@ func CountUnserved(h *history.History) figures.Unserved {
 	if h.Foreign { // in other tests, a failure without an error may be a result
 		return figures.Unserved{}
 	}
-	return figures.CountUnserved(slices.DeleteFunc(slices.Clone(h.Ops), func(o *history.Op) bool {
-		return isPlannedCrash(o) || o.Code == history.Stopped
-	}))
+	return figures.CountUnserved(slices.DeleteFunc(slices.Clone(h.Ops), figures.IsEndedByBench))
 }

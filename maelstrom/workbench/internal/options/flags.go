@@ -73,6 +73,9 @@ type Flags struct {
 	RaftNames string `help:"What the nodes' own names for Raft's types and fields mean, for example ballot=request_vote,epoch=term. The bench prints a draft if it cannot read a message (docs/scenarios.md)." placeholder:"MAP" json:",omitempty"`
 	// Availability is the minimum fraction of ok operations in a valid test; "total" means 1.
 	Availability string `help:"Minimum fraction of ok operations: a number from 0 to 1, or total. As in Maelstrom, a cas that does not match is not ok." placeholder:"SHARE"`
+	// MaxOutage is the time in seconds for which a connected majority must not stop serving writes.
+	// 0 means no limit.
+	MaxOutage float64 `help:"Fail the test if a connected majority serves no write for this long, in seconds or with a unit, as in 500ms. Time without a majority or without a write request does not count. This is a strict rule. Default: no limit." default:"0" placeholder:"TIME" unit:"s" json:",omitempty"`
 	// TestCount is the number of tests that the command runs in sequence. Run runs only one.
 	TestCount int `help:"Number of tests to run, with consecutive seeds. Stops at the first test that is not valid." default:"1"`
 	// DataFlag is the flag that passes a data directory to each node.
@@ -96,9 +99,9 @@ type Flags struct {
 	NoServices bool `help:"Turn off lin-kv, seq-kv, lww-kv and lin-tso: a message to one of these services makes the test invalid."`
 	// WatchLeader controls whether nodes are polled with status requests.
 	WatchLeader string `help:"Poll nodes with status requests to find the leader: auto, on or off. Auto polls for leader-cut, for a plan that names a leader or follower, and for lin-kv without --maelstrom-quirks, if a throwaway node answers status. Without replies, faults take the leader from Raft's messages." default:"auto" enum:"auto,on,off"`
-	// ElectionTimeout is the nodes' maximum election timeout in milliseconds. It only affects which
-	// requests count as servable, and which writes end an outage.
-	ElectionTimeout int `help:"The nodes' maximum election timeout in milliseconds; only affects which requests count as servable, and which writes end an outage. It is not the node's flag of this name, which comes after --. Default: the value in their status replies, or 200." default:"0" placeholder:"MS" unit:"ms"`
+	// ElectionTimeout is the nodes' maximum election timeout in milliseconds. It only affects how
+	// long the bench allows for an election.
+	ElectionTimeout int `help:"The nodes' maximum election timeout in milliseconds; only affects how long the bench allows for an election when it counts requests and failovers. It is not the node's flag of this name, which comes after --. Default: the value in their status replies, or 200." default:"0" placeholder:"MS" unit:"ms"`
 	// LogLimit is how large the log of a node's stderr may become, in MiB.
 	LogLimit int `help:"Size limit in MiB of the log of each node's stderr." default:"64" placeholder:"MIB"`
 	// MessagesLimit is how large messages.jsonl may become, in MiB; 0 keeps no messages.

@@ -59,7 +59,7 @@ func (o Request) describe(cluster []*transport.Remote) spec.Test {
 		},
 		Rules: spec.Rules{
 			Quirks: o.MaelstromQuirks, Raft: o.Raft, LeastOK: leastOK,
-			SafetyOnly: o.judgesSafetyOnly(),
+			SafetyOnly: o.judgesSafetyOnly(), MaxOutage: seconds(o.MaxOutage),
 		},
 		Output: spec.Output{
 			Store: o.Store, Quiet: o.Quiet, Warnings: o.warnings,

@@ -53,6 +53,7 @@ func (o Request) Validate() error {
 	for _, check := range []func() error{
 		o.validateNodeCount, // the others list the nodes
 		o.validateChoices, o.validateNodes, o.validateSize, o.validateTimes, o.validateMaxRSS, o.validateTransactions, o.validateBin, o.validateCluster,
+		o.validateMaxOutage,
 		o.validateRaft,
 		o.validateFaultPlan,
 		o.validateScenarioNames,
@@ -178,6 +179,20 @@ func (o Request) validateTimes() error {
 		return fmt.Errorf("--log-limit must be between 0 and %d MiB, not %d", maxMessagesMiB, o.LogLimit)
 	case o.Store == "":
 		return errors.New("--store must name a directory")
+	}
+	return nil
+}
+
+// validateMaxOutage rejects a limit that is out of range, or that correct nodes could not keep.
+func (o Request) validateMaxOutage() error {
+	switch {
+	case o.MaxOutage == 0:
+	case !within(o.MaxOutage, 0.001, maxSeconds):
+		return fmt.Errorf("--max-outage must be between 0.001 and %d seconds, not %v",
+			maxSeconds, o.MaxOutage)
+	case o.Scenario != "":
+		return errors.New("--max-outage cannot be combined with --scenario, which stops the " +
+			"nodes on purpose")
 	}
 	return nil
 }

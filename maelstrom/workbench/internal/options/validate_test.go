@@ -48,3 +48,15 @@ func TestRaftNeedsMessages(t *testing.T) {
 		}
 	}
 }
+
+func TestMaxOutageIsValidated(t *testing.T) {
+	for want, f := range map[string]Flags{
+		"between 0.001 and": {MaxOutage: -1},
+		"not 1e-12":         {MaxOutage: 1e-12}, // it would become 0, which is no limit
+		"with --scenario":   {MaxOutage: 2, Scenario: "all"},
+	} {
+		if err := plain().With(f).Validate(); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v", want, err)
+		}
+	}
+}

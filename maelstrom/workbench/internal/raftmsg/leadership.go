@@ -1,6 +1,7 @@
 package raftmsg
 
 import (
+	"slices"
 	"sync"
 	"time"
 )
@@ -28,6 +29,14 @@ type Leadership struct {
 	heard  time.Duration // its latest request
 	// campaigns has the term in which each node has asked for votes since then.
 	campaigns map[string]int64
+	elected   []Elected
+}
+
+// Elected is the first request of a leader in its term.
+type Elected struct {
+	At   time.Duration
+	Node string
+	Term int64
 }
 
 // NewLeadership returns a Leadership that has seen no message.
@@ -57,6 +66,9 @@ func (l *Leadership) Observe(at time.Duration, src, dest string, body []byte) {
 	}
 	switch {
 	case m.Kind.IsFromLeader() && l.isCurrent(m):
+		if l.isNew(m) {
+			l.elected = append(l.elected, Elected{at, m.From, m.Term})
+		}
 		l.leader, l.term, l.heard = m.From, m.Term, at
 		clear(l.campaigns)
 	case l.deposes(m):
@@ -70,6 +82,20 @@ func (l *Leadership) isCurrent(m Message) bool {
 	term, hasCampaigned := l.campaigns[m.From]
 	hasCampaignedInTerm := hasCampaigned && term == m.Term
 	return m.Term >= l.term || hasCampaignedInTerm
+}
+
+// isNew reports whether a current request is the first of its leader. Faulty nodes may have several
+// leaders in one term, whose requests alternate.
+func (l *Leadership) isNew(m Message) bool {
+	for _, e := range slices.Backward(l.elected) {
+		if e.Term != m.Term {
+			break
+		}
+		if e.Node == m.From {
+			return false
+		}
+	}
+	return true
 }
 
 // deposes reports whether a message shows that the leader steps down. The higher term of another
@@ -91,6 +117,13 @@ func (l *Leadership) Leader(now time.Duration) (id string, heard time.Duration) 
 		return "", 0
 	}
 	return l.leader, l.heard
+}
+
+// Leaders returns all leaders so far, the earliest first.
+func (l *Leadership) Leaders() []Elected {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return slices.Clone(l.elected)
 }
 
 // IsRaft reports whether a node has sent a Raft message.

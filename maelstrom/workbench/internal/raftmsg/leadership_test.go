@@ -43,18 +43,40 @@ func TestLeadership(t *testing.T) {
 		{"the first hop of a relay", "a b relay 1", "a"},
 		{"a later hop", "b c relay 1", ""},
 	} {
-		l, now := NewLeadership(Names{}), time.Duration(0)
-		for step := range strings.SplitSeq(c.script, ", ") {
-			var src, dest, word string
-			var term int
-			if _, err := fmt.Sscan(step, &src, &dest, &word, &term); err != nil {
-				t.Fatal(err)
-			}
-			now += time.Second
-			l.Observe(now, src, dest, fmt.Appendf(nil, leadershipBodies[word], term))
-		}
+		l, now := overhear(t, c.script)
 		if got, _ := l.Leader(now); got != c.want {
 			t.Errorf("%s: the leader is %q", c.name, got)
+		}
+	}
+}
+
+// overhear returns a Leadership that has observed a script, and the time of its last step.
+func overhear(t *testing.T, script string) (l *Leadership, now time.Duration) {
+	t.Helper()
+	l = NewLeadership(Names{})
+	for step := range strings.SplitSeq(script, ", ") {
+		var src, dest, word string
+		var term int
+		if _, err := fmt.Sscan(step, &src, &dest, &word, &term); err != nil {
+			t.Fatal(err)
+		}
+		now += time.Second
+		l.Observe(now, src, dest, fmt.Appendf(nil, leadershipBodies[word], term))
+	}
+	return l, now
+}
+
+func TestLeadershipListsEachLeaderOnce(t *testing.T) {
+	t.Parallel()
+	for script, want := range map[string]string{
+		"a b append 1, a c append 1, a b append 3":               "[{1s a 1} {3s a 3}]",
+		"a b append 1, b c append 2, a b append 1":               "[{1s a 1} {2s b 2}]",
+		"a b append 1, b c append 1, a b append 1, b c append 1": "[{1s a 1} {2s b 1}]",
+		"a b append 1, a b append 2, a b vote 1, a b append 1":   "[{1s a 1} {2s a 2} {4s a 1}]",
+	} {
+		l, _ := overhear(t, script)
+		if got := fmt.Sprint(l.Leaders()); got != want {
+			t.Errorf("%s: %s", script, got)
 		}
 	}
 }

@@ -2,6 +2,7 @@ package run
 
 import (
 	"context"
+	"slices"
 
 	"maelraft/maelstrom/internal/base/printable"
 	"maelraft/maelstrom/workbench/checker"
@@ -11,6 +12,7 @@ import (
 	"maelraft/maelstrom/workbench/history"
 	"maelraft/maelstrom/workbench/internal/judge"
 	"maelraft/maelstrom/workbench/internal/store"
+	"maelraft/maelstrom/workbench/members"
 	"maelraft/maelstrom/workbench/report"
 )
 
@@ -140,6 +142,8 @@ func (b *bench) facts() *figures.Facts {
 		ElectionTimeout: t.Nodes.ElectionTimeout, Phases: []faults.Phase{{}},
 		Processor: b.processor,
 	}
+	isAfterLoad := func(s members.Sample) bool { return s.At > b.End }
+	f.Leaders = slices.DeleteFunc(b.leaders(), isAfterLoad)
 	if b.cluster != nil { // it may have failed to start
 		f.Net, f.Late = b.cluster.Net.Snapshot(), &b.cluster.Net.Late
 	}

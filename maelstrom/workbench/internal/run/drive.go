@@ -186,8 +186,11 @@ func (b *bench) startNemesis(ctx, side context.Context, wg *sync.WaitGroup) {
 	b.nemesis = &faults.Nemesis{
 		Target: b.cluster, Nodes: nodes, Recorder: b.recorder, Limit: limit,
 		Board: b.board, Askers: askers, Patient: members.StatusLimit(t.Faults.Delay.Mean),
-		Fail: b.cluster.Fail, Confirm: b.confirmFaults, Overheard: b.overheard,
+		Fail: b.cluster.Fail, Confirm: b.confirmFaults,
 		Opened: func() { close(opened) },
+	}
+	if t.Faults.AimAtLeader {
+		b.nemesis.Overheard = b.overheard
 	}
 	if len(b.workload.Final()) > 0 {
 		b.nemesis.Test = ctx

@@ -32,7 +32,7 @@ func (b *bench) tellEvents(ctx context.Context) {
 	toldPhases, toldLeaders := 0, 1 // the first leader replaces none
 	for running := true; running; {
 		running = clock.Sleep(ctx, eventPeriod)
-		phases, leaders := b.nemesis.Record(), b.board.NewLeaders()
+		phases, leaders := b.nemesis.Record(), b.leaders()
 		var events []event
 		for _, p := range phases[toldPhases:] {
 			if p.Event() != "" {

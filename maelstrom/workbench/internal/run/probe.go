@@ -34,12 +34,13 @@ func (b *bench) announceProbe(request string) {
 	}
 }
 
-// overhearLeader returns a filter that reads the leader from the nodes' messages, if a fault may
-// aim at it and status is not known to work. Otherwise it returns nil. The nodes do not notice it,
-// so --watch-leader off does not prevent it.
+// overhearLeader returns a filter that reads the leader from the nodes' messages, if the test has
+// faults or wants the leader, and status is not known to work. Otherwise it returns nil. The nodes
+// do not notice it, so --watch-leader off does not prevent it.
 func (b *bench) overhearLeader() network.Filter {
 	hasAnswered := b.watched && b.Test.Nodes.Probe
-	if !b.Test.Faults.AimAtLeader || hasAnswered || b.remote != nil {
+	matters := b.Test.Nodes.Watch || len(b.Test.Faults.Names()) > 0
+	if !matters || hasAnswered || b.remote != nil {
 		return nil
 	}
 	b.overheard = raftmsg.NewLeadership(raftmsg.ValidNames(b.Test.Nodes.RaftNames))
@@ -47,4 +48,16 @@ func (b *bench) overhearLeader() network.Filter {
 		b.overheard.Observe(b.recorder.Now(), p.Src, p.Dest, p.Body)
 		return network.Pass
 	}
+}
+
+// leaders returns the first sight of each leader. The messages show all leaders, whereas polls miss
+// those that do not last.
+func (b *bench) leaders() (all []members.Sample) {
+	if b.overheard == nil || !b.overheard.IsRaft() {
+		return b.board.NewLeaders()
+	}
+	for _, e := range b.overheard.Leaders() {
+		all = append(all, members.Sample{At: e.At, Node: e.Node, Term: e.Term})
+	}
+	return all
 }

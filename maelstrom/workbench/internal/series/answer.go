@@ -34,6 +34,8 @@ func (s score) answer() report.Answer {
 		sum := remarksOf(s.results)
 		r.Faults, r.LastCut = sum.Faults, sum.LastCut
 		r.Unserved, r.NullLists = sum.Unserved, sum.NullLists
+		r.Figures.NewLeaders = sum.Figures.NewLeaders
+		r.Figures.LongestOutage = sum.Figures.LongestOutage
 	}
 	a, missed := r.Answer(), s.missedTargets()
 	switch {
@@ -189,6 +191,11 @@ func addRemarks(sum *report.Result, r store.Result) {
 	sum.Unserved.Add(r.Unserved)
 	sum.NullLists += r.NullLists
 	sum.LastCut = cmp.Or(r.LastCut, sum.LastCut)
+	sum.MaxOutage = r.MaxOutage
+	sum.Figures.NewLeaders += r.Figures.NewLeaders
+	if longest := r.Figures.LongestOutage; longest.Length > sum.Figures.LongestOutage.Length {
+		sum.Figures.LongestOutage = longest
+	}
 }
 
 // remarksOf returns a result that has only the sums of addRemarks.

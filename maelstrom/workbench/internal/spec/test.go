@@ -91,8 +91,9 @@ type Plan struct {
 // Rules describes what decides the verdict.
 type Rules struct {
 	Quirks, Raft bool
-	LeastOK      float64 // the fraction of operations that must be ok
-	SafetyOnly   bool    // the nodes need not serve any request
+	LeastOK      float64       // the fraction of operations that must be ok
+	SafetyOnly   bool          // the nodes need not serve any request
+	MaxOutage    time.Duration // a figures.Outage must be shorter; 0 means no limit
 
 	// Maelstrom's own rules differ in these points.
 	CountsFinals      bool // LeastOK is a fraction of all operations, not only of the load's

@@ -1,0 +1,161 @@
+package figures
+
+import (
+	"slices"
+	"time"
+
+	"maelraft/maelstrom/workbench/faults"
+	"maelraft/maelstrom/workbench/history"
+)
+
+// Outage is a period in which a connected majority served no write. It needs no known leader.
+//
+// Length counts the part of the period in which a write was waiting at a connected node. So it omits
+// the time without a majority or without a request, severe faults, and pauses of the bench. An error
+// counts as silence does: the write waits until its client would have timed out, or until the next
+// write starts. If that write succeeds, the nodes may have recovered at once, so the wait ends with
+// the error.
+type Outage struct {
+	From   time.Duration `json:"from_ns"`
+	To     time.Duration `json:"to_ns"`
+	Length time.Duration `json:"length_ns"`
+}
+
+// MS returns the length in milliseconds.
+func (o Outage) MS() float64 { return ms(o.Length) }
+
+// LongestOutage returns the longest outage of the load, or the zero Outage if no write was waiting
+// at a connected node.
+func (m *Facts) LongestOutage() Outage { return Longest(m.FindOutages(), Span{0, forever}) }
+
+// Longest returns the longest of the outages that overlap a time, or the zero Outage.
+func Longest(all []Outage, during Span) (longest Outage) {
+	for _, o := range all {
+		if o.Length > longest.Length && during.overlaps(Span{o.From, o.To}) {
+			longest = o
+		}
+	}
+	return longest
+}
+
+// FindOutages returns the outages of the load, however short, in chronological order.
+func (m *Facts) FindOutages() (all []Outage) {
+	waits, ends := m.findWaits()
+	var counted time.Duration // the waits overlap, and the time before this is done
+	isOpen := false           // no write has succeeded since the last outage began
+	for _, wait := range waits {
+		counted = max(counted, wait.From)
+		for counted < wait.To {
+			if ends[0] <= counted {
+				ends, isOpen = ends[1:], false
+				continue
+			}
+			if !isOpen {
+				all, isOpen = append(all, Outage{From: counted}), true
+			}
+			o := &all[len(all)-1]
+			o.To = min(wait.To, ends[0])
+			o.Length += m.ran(counted, o.To)
+			counted = o.To
+		}
+	}
+	return all
+}
+
+// findWaits returns when each write was waiting at a connected node, in the order of invocation,
+// and the sorted times at which a write ended an outage. The last of those is forever.
+func (m *Facts) findWaits() (waits []Span, ends []time.Duration) {
+	s := m.Servability
+	// A request that a node has lost says nothing once a later write has succeeded.
+	overtaken := forever
+	var nextFailure time.Duration // the invocation of the next write if that fails, or 0
+	for _, o := range slices.Backward(m.writes()) {
+		if s.endsOutage(o) {
+			ends = append(ends, o.Returned.Time)
+			overtaken = min(overtaken, o.Returned.Time)
+			nextFailure = 0
+		}
+		wait := Span{o.Invoked.Time, o.Returned.Time}
+		until := s.connectedUntil(o.Node, wait.From, s.severe...)
+		if until == wait.From {
+			continue
+		}
+		if o.Outcome != history.OK {
+			wait.To = max(wait.To, min(wait.From+s.limit, nextFailure))
+			nextFailure = wait.From
+		}
+		wait.To = min(wait.To, until, overtaken)
+		waits = append(waits, wait)
+	}
+	slices.Reverse(waits)
+	slices.Sort(ends)
+	return waits, append(ends, forever)
+}
+
+// writes returns the writes of the load, except those that the bench itself has ended.
+func (m *Facts) writes() []*history.Op {
+	return slices.DeleteFunc(slices.Clone(m.Ops), func(o *history.Op) bool {
+		return !o.IsWrite() || IsEndedByBench(o)
+	})
+}
+
+// endsOutage reports whether a write has succeeded, and not merely at a minority.
+func (s *servability) endsOutage(o *history.Op) bool {
+	if o.Outcome != history.OK {
+		return false
+	}
+	return !s.isInMinority(o.Node, o.Invoked.Time) || !s.isInMinority(o.Node, o.Returned.Time)
+}
+
+// WritesIn returns the writes that were waiting during an outage.
+func (m *Facts) WritesIn(outage Outage) []*history.Op {
+	s := m.Servability
+	return slices.DeleteFunc(m.writes(), func(o *history.Op) bool {
+		isDuring := o.Invoked.Time <= outage.To && outage.From <= o.Returned.Time
+		if !isDuring || (s.endsOutage(o) && o.Returned.Time <= outage.From) {
+			return true
+		}
+		return s.connectedUntil(o.Node, o.Invoked.Time, s.severe...) == o.Invoked.Time
+	})
+}
+
+// FaultBefore returns the last fault that started before an outage. The first write of the outage
+// may have been in flight at that start.
+func (m *Facts) FaultBefore(outage Outage) (_ faults.Phase, found bool) {
+	for _, p := range slices.Backward(m.Phases) {
+		if p.StartsFault() && p.At <= outage.From+m.settleTime() {
+			return p, true
+		}
+	}
+	return faults.Phase{}, false
+}
+
+// findLastingStop reports whether writes stopped and did not resume, and returns when they stopped.
+// Unlike an outage, that may be for lack of a majority. A last write may also fail by chance, so the
+// failures must follow the start of a fault, or go on for longer than an election may take.
+func (m *Facts) findLastingStop() (at time.Duration, found bool) {
+	s := m.Servability
+	writes := m.writes()
+	invoked, returned := time.Duration(-1), time.Duration(-1) // the latest of the successes
+	for _, o := range writes {
+		if s.endsOutage(o) {
+			invoked = o.Invoked.Time
+			returned = max(returned, o.Returned.Time)
+		}
+	}
+	failed := slices.DeleteFunc(writes, func(o *history.Op) bool {
+		if o.Invoked.Time <= invoked || o.Returned.Time <= returned {
+			return true
+		}
+		return s.isInMinority(o.Node, o.Invoked.Time) || s.isInMinority(o.Node, o.Returned.Time)
+	})
+	if len(failed) == 0 {
+		return 0, false
+	}
+	first, last := failed[0], failed[len(failed)-1]
+	startsMeanwhile := func(p faults.Phase) bool {
+		return p.StartsFault() && invoked < p.At && p.At <= last.Returned.Time
+	}
+	goOn := last.Invoked.Time-first.Invoked.Time >= s.election
+	return first.Invoked.Time, goOn || slices.ContainsFunc(m.Phases, startsMeanwhile)
+}
