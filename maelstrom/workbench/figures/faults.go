@@ -38,10 +38,11 @@ type Faults struct {
 	// majority at some time before they ended. OtherErrors counts the rest of the unserved ones.
 	WithoutMajority int          `json:"without_majority"`
 	OtherErrors     []ErrorCount `json:"other_errors,omitempty"`
-	// Unresumed counts the tests in which writes stopped and did not resume. StoppedAt is when they
-	// stopped; it is 0 in a sum.
-	Unresumed int           `json:"unresumed,omitempty"`
-	StoppedAt time.Duration `json:"stopped_at_ns,omitempty"`
+	// Unresumed counts the tests in which writes stopped and did not resume, and MajorityLost those
+	// of them that had no majority left. StoppedAt is when writes stopped; it is 0 in a sum.
+	Unresumed    int           `json:"unresumed,omitempty"`
+	MajorityLost int           `json:"majority_lost,omitempty"`
+	StoppedAt    time.Duration `json:"stopped_at_ns,omitempty"`
 }
 
 // CountFaults counts the faults that took effect. f is the result of Measure. routed reports that
@@ -55,6 +56,9 @@ func (m *Facts) CountFaults(requested []string, f Figures, routed bool) Faults {
 	m.countRequests(&c)
 	if at, found := m.findLastingStop(); found {
 		c.Unresumed, c.StoppedAt = 1, at
+		if m.Servability.losesMajorityForGood(Span{at, m.End}) {
+			c.MajorityLost = 1
+		}
 	}
 	for _, name := range requested {
 		c.Effective[name] = 0
@@ -107,6 +111,7 @@ func (f *Faults) Add(other Faults) {
 	f.WithoutMajority += other.WithoutMajority
 	f.OtherErrors = mergeByCode(slices.Concat(f.OtherErrors, other.OtherErrors))
 	f.Unresumed += other.Unresumed
+	f.MajorityLost += other.MajorityLost
 	f.StoppedAt = 0
 }
 
@@ -131,16 +136,25 @@ func (f Faults) GuessNotes() []string {
 // Notes says what a valid test withstood, and whether its writes stopped for good.
 func (f Faults) Notes() []string { return append(f.effectNotes(), f.stopNotes()...) }
 
-func (f Faults) stopNotes() []string {
-	switch {
-	case f.Unresumed == 0:
-		return nil
-	case f.StoppedAt > 0:
-		return []string{fmt.Sprintf("Writes did not resume: from %.1f s on, none succeeded at a "+
-			"majority.", f.StoppedAt.Seconds())}
+func (f Faults) stopNotes() (notes []string) {
+	for _, stop := range []struct {
+		tests int
+		end   string
+	}{
+		{f.Unresumed - f.MajorityLost, " and did not resume."},
+		{f.MajorityLost, " and could not resume: the load ended without a majority."},
+	} {
+		switch {
+		case stop.tests == 0:
+		case f.StoppedAt > 0:
+			at := fmt.Sprintf("%.1f s", f.StoppedAt.Seconds())
+			notes = append(notes, "Writes stopped at "+at+stop.end)
+		default:
+			tests := printable.Count(stop.tests, "test", "tests")
+			notes = append(notes, "In "+tests+", writes stopped"+stop.end)
+		}
 	}
-	return []string{fmt.Sprintf("In %s, writes stopped and did not resume.",
-		printable.Count(f.Unresumed, "test", "tests"))}
+	return notes
 }
 
 // effectNotes returns a line with the faults that took effect, or nil if none was requested.

@@ -27,7 +27,7 @@ func TestFaultsOfSeveralTestsAddUp(t *testing.T) {
 func TestNoFaultIsWithstoodUnlessWritesResume(t *testing.T) {
 	f := Faults{Effective: map[string]int{"kill": 1}, Uncounted: true, Unresumed: 1, StoppedAt: sec}
 	const one = "Tested with 1 fault (kill). " +
-		"Writes did not resume: from 1.0 s on, none succeeded at a majority."
+		"Writes stopped at 1.0 s and did not resume."
 	if got := strings.Join(f.Notes(), " "); got != one {
 		t.Error(got)
 	}

@@ -13,8 +13,8 @@ import (
 // Length counts the part of the period in which a write was waiting at a connected node. So it omits
 // the time without a majority or without a request, severe faults, and pauses of the bench. An error
 // counts as silence does: the write waits until its client would have timed out, or until the next
-// write starts. If that write succeeds, the nodes may have recovered at once, so the wait ends with
-// the error.
+// write starts. If that write is served, the nodes may have recovered at once, so the wait ends
+// with the error.
 type Outage struct {
 	From   time.Duration `json:"from_ns"`
 	To     time.Duration `json:"to_ns"`
@@ -42,7 +42,7 @@ func Longest(all []Outage, during Span) (longest Outage) {
 func (m *Facts) FindOutages() (all []Outage) {
 	waits, ends := m.findWaits()
 	var counted time.Duration // the waits overlap, and the time before this is done
-	isOpen := false           // no write has succeeded since the last outage began
+	isOpen := false           // no write was served since the last outage began
 	for _, wait := range waits {
 		counted = max(counted, wait.From)
 		for counted < wait.To {
@@ -66,7 +66,7 @@ func (m *Facts) FindOutages() (all []Outage) {
 // and the sorted times at which a write ended an outage. The last of those is forever.
 func (m *Facts) findWaits() (waits []Span, ends []time.Duration) {
 	s := m.Servability
-	// A request that a node has lost says nothing once a later write has succeeded.
+	// A request that a node has lost says nothing once a later write is served.
 	overtaken := forever
 	var nextFailure time.Duration // the invocation of the next write if that fails, or 0
 	for _, o := range slices.Backward(m.writes()) {
@@ -80,7 +80,7 @@ func (m *Facts) findWaits() (waits []Span, ends []time.Duration) {
 		if until == wait.From {
 			continue
 		}
-		if o.Outcome != history.OK {
+		if !o.Served() {
 			wait.To = max(wait.To, min(wait.From+s.limit, nextFailure))
 			nextFailure = wait.From
 		}
@@ -92,30 +92,45 @@ func (m *Facts) findWaits() (waits []Span, ends []time.Duration) {
 	return waits, append(ends, forever)
 }
 
-// writes returns the writes of the load, except those that the bench itself has ended.
-func (m *Facts) writes() []*history.Op {
-	return slices.DeleteFunc(slices.Clone(m.Ops), func(o *history.Op) bool {
-		return !o.IsWrite() || IsEndedByBench(o)
-	})
+// writes returns the writes of the load, except those that the bench itself has ended. A cas that
+// does not match is served, but has changed nothing. So after a failure, it does not show that the
+// nodes can write again, and is left out.
+func (m *Facts) writes() (all []*history.Op) {
+	s := m.Servability
+	isFailing := false
+	for _, o := range m.Ops {
+		isMismatch := o.Served() && o.Outcome != history.OK
+		if !o.IsWrite() || IsEndedByBench(o) || (isMismatch && isFailing) {
+			continue
+		}
+		if !s.wasInMinority(o) {
+			isFailing = !o.Served()
+		}
+		all = append(all, o)
+	}
+	return all
 }
 
-// endsOutage reports whether a write has succeeded, and not merely at a minority.
+// endsOutage reports whether a write was served, and not merely at a minority.
 func (s *servability) endsOutage(o *history.Op) bool {
-	if o.Outcome != history.OK {
+	if !o.Served() {
 		return false
 	}
 	return !s.isInMinority(o.Node, o.Invoked.Time) || !s.isInMinority(o.Node, o.Returned.Time)
 }
 
-// WritesIn returns the writes that were waiting during an outage.
-func (m *Facts) WritesIn(outage Outage) []*history.Op {
+// wasInMinority reports whether the node of an operation was in a minority at its start or its end.
+func (s *servability) wasInMinority(o *history.Op) bool {
+	return s.isInMinority(o.Node, o.Invoked.Time) || s.isInMinority(o.Node, o.Returned.Time)
+}
+
+// FailedIn returns the writes that were waiting during an outage, and were not served.
+func (m *Facts) FailedIn(outage Outage) []*history.Op {
 	s := m.Servability
 	return slices.DeleteFunc(m.writes(), func(o *history.Op) bool {
 		isDuring := o.Invoked.Time <= outage.To && outage.From <= o.Returned.Time
-		if !isDuring || (s.endsOutage(o) && o.Returned.Time <= outage.From) {
-			return true
-		}
-		return s.connectedUntil(o.Node, o.Invoked.Time, s.severe...) == o.Invoked.Time
+		hasWaited := s.connectedUntil(o.Node, o.Invoked.Time, s.severe...) > o.Invoked.Time
+		return o.Served() || !isDuring || !hasWaited
 	})
 }
 
@@ -136,7 +151,7 @@ func (m *Facts) FaultBefore(outage Outage) (_ faults.Phase, found bool) {
 func (m *Facts) findLastingStop() (at time.Duration, found bool) {
 	s := m.Servability
 	writes := m.writes()
-	invoked, returned := time.Duration(-1), time.Duration(-1) // the latest of the successes
+	invoked, returned := time.Duration(-1), time.Duration(-1) // of the last served write
 	for _, o := range writes {
 		if s.endsOutage(o) {
 			invoked = o.Invoked.Time
@@ -144,10 +159,7 @@ func (m *Facts) findLastingStop() (at time.Duration, found bool) {
 		}
 	}
 	failed := slices.DeleteFunc(writes, func(o *history.Op) bool {
-		if o.Invoked.Time <= invoked || o.Returned.Time <= returned {
-			return true
-		}
-		return s.isInMinority(o.Node, o.Invoked.Time) || s.isInMinority(o.Node, o.Returned.Time)
+		return o.Invoked.Time <= invoked || o.Returned.Time <= returned || s.wasInMinority(o)
 	})
 	if len(failed) == 0 {
 		return 0, false

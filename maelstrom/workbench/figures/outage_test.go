@@ -74,12 +74,16 @@ func TestLongestOutage(t *testing.T) {
 		"a success between":       {between("n1 ok"), nil, 100},
 		"a read between":          {between("n1 read"), nil, 500},
 		"a mismatch between":      {between("n1 mismatch"), nil, 500},
-		"a query between":         {between("n1 query"), nil, 500},
-		"a poll between":          {between("n1 poll"), nil, 500},
-		"a minority serves":       {between("n0 ok"), []faults.Phase{down(0, "n0")}, 500},
-		"a minority fails":        {lost, []faults.Phase{down(0, "n1")}, 0},
-		"no majority":             {lost, []faults.Phase{down(0, "n0", "n2")}, 0},
-		"the majority goes":       {lost, []faults.Phase{down(1200*milli, "n0", "n2")}, 200},
+		"a slow mismatch":         {"n1 mismatch 1000 1600, n1 mismatch 2000 2500", nil, 600},
+		"one after a failure at a minority": {
+			"n0 error 900 900, n1 mismatch 1000 1600", []faults.Phase{down(0, "n0")}, 600,
+		},
+		"a query between":   {between("n1 query"), nil, 500},
+		"a poll between":    {between("n1 poll"), nil, 500},
+		"a minority serves": {between("n0 ok"), []faults.Phase{down(0, "n0")}, 500},
+		"a minority fails":  {lost, []faults.Phase{down(0, "n1")}, 0},
+		"no majority":       {lost, []faults.Phase{down(0, "n0", "n2")}, 0},
+		"the majority goes": {lost, []faults.Phase{down(1200*milli, "n0", "n2")}, 200},
 		"the majority returns": {
 			lost + ", n1 ok 5000 5100",
 			[]faults.Phase{down(1200*milli, "n0", "n2"), healed(4 * sec)},
@@ -117,7 +121,7 @@ func TestServedAndUnservedAddUp(t *testing.T) {
 		{
 			"n0 timeout 2000 3000, n0 error 900 900, n1 timeout 50 1050, n1 timeout 60 1060",
 			"Served 1 of 5 requests. Of the other 4, " + cutOff +
-				", 2 timed out, and 1 failed in other ways.",
+				", 2 timed out, and 1 failed otherwise.",
 		},
 	} {
 		counts := Faults{Served: 1}

@@ -74,7 +74,7 @@ func (f Faults) describeUnserved() string {
 	if len(f.OtherErrors) > 0 {
 		first := f.OtherErrors[0]
 		rest := f.unserved() - f.WithoutMajority - first.Count
-		fates = append(fates, fate{first.Count, first.outcome()}, fate{rest, "failed in other ways"})
+		fates = append(fates, fate{first.Count, first.outcome()}, fate{rest, "failed otherwise"})
 	}
 	var parts []string
 	for _, one := range fates {

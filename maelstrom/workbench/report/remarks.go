@@ -39,7 +39,7 @@ func (r Result) leaderNotes() []string {
 		return nil
 	}
 	leaders := printable.Count(r.Figures.NewLeaders, "new leader", "new leaders")
-	return []string{"The nodes elected " + leaders + "."}
+	return []string{"Elected " + leaders + "."}
 }
 
 // outageNotes returns a line with the new leaders and the longest outage, or nil if neither is of
@@ -55,7 +55,7 @@ func (r Result) outageNotes() []string {
 func (r Result) describeOutage() string {
 	f := r.Figures
 	longest := f.LongestOutage
-	stopped := fmt.Sprintf("Writes stopped for up to %.0f ms", longest.MS())
+	stopped := fmt.Sprintf("Writes stopped for up to %.0f ms at the majority", longest.MS())
 	lostLeader := f.NewLeaders > 0 || (r.hasLeader() && f.Outages.LeaderLost > 0)
 	switch {
 	case longest.Length == 0 && r.MaxOutage > 0:

@@ -69,13 +69,13 @@ func TestMaxOutage(t *testing.T) {
 		"silence":       {silent, "2s 6s partition n0", 3, checker.Invalid, "served no write for"},
 		"a failover":    {takingOver, forGood, 0.1, checker.Valid, "Withstood 1 fault"},
 		"a short cut":   {givingUp, "2s 4s partition n0", 3, checker.Valid, "--max-outage is 3s."},
-		"no limit":      {givingUp, forGood, 0, checker.Valid, "did not resume: from 2.0 s on"},
+		"no limit":      {givingUp, forGood, 0, checker.Valid, "at 2.0 s and did not resume."},
 		"a late fault":  {givingUp, "7.7s end kill n0", 3, checker.Valid, "did not resume"},
 		"a severe loss": {givingUp, "2s 7s loss 100%", 1, checker.Valid, "Withstood"},
 		"no majority": {
 			givingUp, "2s 7s partition n0 | n1 | n2 | n3 | n4", 1, checker.Valid, "without a majority",
 		},
-		"none for good": {givingUp, "2s end kill all", 1, checker.Valid, "did not resume"},
+		"none for good": {givingUp, "2s end kill all", 1, checker.Valid, "could not resume"},
 		"none at all": {
 			takingOver, "0s end partition n0 | n1 | n2 | n3 | n4", 1, checker.Valid, "nothing to check",
 		},
@@ -139,5 +139,5 @@ func TestLeadersOfARaftWithoutStatusAreTold(t *testing.T) {
 	if told := strings.Count(text, "is the new leader, in term"); count < 2 || told != count {
 		t.Errorf("%d of %d new leaders are told", told, count)
 	}
-	wantInAnswer(t, text, fmt.Sprintf("The nodes elected %d new leaders.", count))
+	wantInAnswer(t, text, fmt.Sprintf("Elected %d new leaders.", count))
 }

@@ -27,11 +27,11 @@ func longOutage(e *Evidence) []cause {
 		text += fmt.Sprintf(" The last fault before that was at %.1f s: %s.",
 			p.At.Seconds(), p.Event())
 	}
-	writes := e.Facts.WritesIn(longest)
-	telling := mostTelling(writes)
+	failed := e.Facts.FailedIn(longest)
+	telling := mostTelling(failed)
 	if telling != nil {
 		text += fmt.Sprintf(" %s failed meanwhile: %s",
-			printable.Count(len(notOK(writes)), "write", "writes"), workload.Trouble(telling))
+			printable.Count(len(failed), "write", "writes"), workload.Trouble(telling))
 	}
 	c := forStrict(testRule("max-outage"), checker.Invalid, text)
 	c.Op = telling
