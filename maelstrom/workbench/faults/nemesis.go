@@ -79,6 +79,9 @@ type Nemesis struct {
 	Confirm func() error
 	// Opened, if not nil, is called once by Play, when it has played the steps at time 0.
 	Opened func()
+	// Killed, if not nil, is called at each kill, as soon as no request can reach the nodes. It
+	// must not block.
+	Killed func()
 	// Test, if not nil, is the context for restarting nodes. It outlives the context of Run if the
 	// nodes are needed afterward, because canceling an init would make the node reply to a closed
 	// client.

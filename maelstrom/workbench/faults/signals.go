@@ -29,6 +29,9 @@ func together(nodes []string, act func(id string)) {
 // background. The caller holds mu.
 func (n *Nemesis) kill(nodes []string) {
 	n.Target.SetWeather(n.weather())
+	if n.Killed != nil {
+		n.Killed()
+	}
 	if n.exited == nil {
 		n.exited = map[string]chan struct{}{}
 	}

@@ -22,6 +22,7 @@ type thread struct {
 	free    bool
 	client  *client // owned by the thread's goroutine while the thread is busy
 	work    chan *history.Op
+	op      *history.Op // the latest operation
 }
 
 // planner picks the next thread and its operation. At least one thread must be free.
@@ -99,10 +100,12 @@ func (g *generator) issue(ctx context.Context) {
 		if full || now.Sub(due) > slack {
 			due = now
 		}
+		g.retireAfterKill()
 		t, o := g.planner.next(g.threads, g.free)
 		t.free = false
 		g.free--
-		t.work <- g.invoke(t.client, o, history.Load) // the thread is free, so there is room
+		t.op = g.invoke(t.client, o, history.Load)
+		t.work <- t.op // the thread is free, so there is room
 		due = due.Add(clock.Gap(g.gaps, g.Gap))
 	}
 	if g.TimeLimit > 0 {
@@ -142,6 +145,7 @@ func (g *generator) wait(
 func (g *generator) collect(t *thread) {
 	t.free, t.process = true, t.client.process
 	g.free++
+	g.observe(t.op)
 }
 
 // uniformPlanner draws the operation first, and then a free thread uniformly at random.

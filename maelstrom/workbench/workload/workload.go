@@ -18,7 +18,8 @@ type Workload interface {
 	// fails, the test ends.
 	Setup() []Operation
 	// Next returns the next operation of the test. The result must depend only on draws and on
-	// earlier calls, never on replies or time, so that a seed determines the sequence.
+	// earlier calls, never on replies or time, so that a seed determines the sequence. Only the
+	// variant of a KillAware workload is exempt.
 	Next(draws *rand.Rand) Operation
 	// Final returns the operations that each node receives after all faults have healed. Each is
 	// retried until the node serves it, unless waiting cannot help.

@@ -56,7 +56,8 @@ func (o Request) describeLoad(cluster []*transport.Remote) spec.Load {
 	threads, _ := o.threads() // validated
 	l := spec.Load{
 		Workload: o.Workload, Threads: threads, Gap: o.gap(), TimeLimit: seconds(o.TimeLimit),
-		New: func() workload.Workload { return o.newWorkload(threads) }, ReplyTimeout: replyTimeout,
+		New:          func() workload.Workload { return o.forKills(o.newWorkload(threads)) },
+		ReplyTimeout: replyTimeout,
 	}
 	switch {
 	case o.Workload == "echo":
@@ -114,6 +115,18 @@ func (o Request) newWorkload(threads int) workload.Workload {
 		return uniqueids.New()
 	}
 	return nil
+}
+
+// forKills returns the variant of a workload for a test with kills, if this is one. Maelstrom has
+// no such variants, and scenarios choose their own operations.
+func (o Request) forKills(w workload.Workload) workload.Workload {
+	if o.MaelstromQuirks || o.Scenario != "" || !o.kills() {
+		return w
+	}
+	if aware, ok := w.(workload.KillAware); ok {
+		return aware.ForKills()
+	}
+	return w
 }
 
 // withFinals returns a workload of transactions. In Maelstrom, it ends with its load.

@@ -97,6 +97,7 @@ func (b *bench) drive(ctx context.Context) error {
 	if err := b.load.SetUp(ctx); err != nil {
 		return b.withStalls(err)
 	}
+	b.load.Listener = b.workload // loadWorkload may have hidden its optional interfaces
 	before := b.cluster.Processor()
 	defer func() { b.Stalls = b.findStalls() }()
 	b.recorder.Begin()
@@ -187,7 +188,7 @@ func (b *bench) startNemesis(ctx, side context.Context, wg *sync.WaitGroup) {
 		Target: b.cluster, Nodes: nodes, Recorder: b.recorder, Limit: limit,
 		Board: b.board, Askers: askers, Patient: members.StatusLimit(t.Faults.Delay.Mean),
 		Fail: b.cluster.Fail, Confirm: b.confirmFaults, Overheard: b.overheard,
-		Opened: func() { close(opened) },
+		Opened: func() { close(opened) }, Killed: b.load.Killed,
 	}
 	if len(b.workload.Final()) > 0 {
 		b.nemesis.Test = ctx

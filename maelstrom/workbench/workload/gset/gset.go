@@ -16,6 +16,7 @@ import (
 type Workload struct {
 	repeats bool
 	added   int
+	retired int // the elements below it are not repeated
 }
 
 // New returns the workload. With repeats, one add in twenty repeats an earlier element, which a set
@@ -71,8 +72,8 @@ func (w *Workload) Next(draws *rand.Rand) workload.Operation {
 	switch {
 	case draws.IntN(2) == 0:
 		return &Read{}
-	case w.repeats && w.added > 0 && draws.IntN(20) == 0:
-		return &Add{Element: draws.IntN(w.added)}
+	case w.repeats && w.added > w.retired && draws.IntN(20) == 0:
+		return &Add{Element: w.retired + draws.IntN(w.added-w.retired)}
 	}
 	w.added++
 	return &Add{Element: w.added - 1}

@@ -9,7 +9,8 @@ import (
 
 // Histories encode sends and polls as Jepsen does, as transactions with one micro-operation:
 // [["send", key, message]], [["send", key, [offset, message]]] when the offset is known, [["poll"]]
-// and [["poll", {key: [[offset, message], ...]}]].
+// and [["poll", {key: [[offset, message], ...]}]]. A third element of a poll lists the keys whose
+// offsets the client has not committed.
 
 func (s *Send) MarshalJSON() ([]byte, error) {
 	message := any(s.Message)
@@ -37,13 +38,20 @@ func (p *Poll) MarshalJSON() ([]byte, error) {
 	if p.Messages == nil {
 		return []byte(`[["poll"]]`), nil
 	}
-	return json.Marshal([][]any{{"poll", p.Messages}})
+	part := []any{"poll", p.Messages}
+	if len(p.uncommitted) > 0 {
+		part = append(part, p.uncommitted)
+	}
+	return json.Marshal([][]any{part})
 }
 
 func (p *Poll) UnmarshalJSON(text []byte) error {
-	part, err := readPart(text, 1, 2)
-	if err == nil && len(part) == 2 {
+	part, err := readPart(text, 1, 2, 3)
+	if err == nil && len(part) >= 2 {
 		err = json.Unmarshal(part[1], &p.Messages)
+	}
+	if err == nil && len(part) == 3 {
+		err = json.Unmarshal(part[2], &p.uncommitted)
 	}
 	return err
 }

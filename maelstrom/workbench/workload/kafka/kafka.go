@@ -149,8 +149,8 @@ func actions(op *history.Op) (all []any) {
 		all = append(all, s)
 	case *Poll:
 		all = append(all, o.Messages.poll())
-		if o.Messages.count() > 0 {
-			all = append(all, logs.Commit{Offsets: o.Messages.last()})
+		if commits := o.commits(); len(commits) > 0 {
+			all = append(all, logs.Commit{Offsets: commits})
 		}
 	case *Assign:
 		if op.Outcome == history.OK {

@@ -4,6 +4,8 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"maps"
+	"slices"
 
 	"maelraft/maelstrom/workbench/clock"
 	"maelraft/maelstrom/workbench/history"
@@ -42,7 +44,9 @@ type Poll struct {
 	// Messages is nil if the result of the poll is unknown. It is kept if the commit fails.
 	Messages messages
 
-	progress *progress
+	progress    *progress
+	filter      *commitFilter
+	uncommitted []string // the keys whose offsets the client does not commit
 }
 
 // Entry implements history.Operation.
@@ -58,7 +62,21 @@ func (p *Poll) Invoke(ctx context.Context, client *workload.Client) (err error) 
 	}
 	last := p.Messages.last()
 	p.progress.observe(last)
-	return client.Call(ctx, "commit_offsets", workload.Fields{"offsets": last}, nil)
+	p.uncommitted = p.filter.withheld(slices.Sorted(maps.Keys(last)))
+	commits := p.commits()
+	if len(commits) == 0 {
+		return nil
+	}
+	return client.Call(ctx, "commit_offsets", workload.Fields{"offsets": commits}, nil)
+}
+
+// commits returns the offsets that the client commits after the poll.
+func (p *Poll) commits() offsets {
+	last := p.Messages.last()
+	for _, key := range p.uncommitted {
+		delete(last, key)
+	}
+	return last
 }
 
 // Assign replaces the keys that a client polls.

@@ -110,12 +110,24 @@ func (w *Workload) Setup() []workload.Operation { return nil }
 
 // Next reads half of the time.
 func (w *Workload) Next(draws *rand.Rand) workload.Operation {
-	k := w.active[draws.IntN(len(w.active))]
-	if k.operations++; k.operations > w.perKey {
-		k.number, k.operations = w.used, 1
-		w.used++
-	}
+	k := w.drawActive(draws)
 	return w.NextFor(k.number, draws.IntN(2) == 0, draws)
+}
+
+// drawActive returns an active key, and counts an operation on it.
+func (w *Workload) drawActive(draws *rand.Rand) *key {
+	i := draws.IntN(len(w.active))
+	if w.active[i].operations >= w.perKey {
+		w.replace(i)
+	}
+	w.active[i].operations++
+	return w.active[i]
+}
+
+// replace puts a new key in the place of the i-th active one.
+func (w *Workload) replace(i int) {
+	w.active[i] = &key{number: w.used}
+	w.used++
 }
 
 // NextFor returns the next operation on a key: a read if reads is set, or else a write or, twice as
