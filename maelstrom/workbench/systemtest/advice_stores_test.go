@@ -148,7 +148,7 @@ func TestAdviceOnRegisters(t *testing.T) {
 			},
 			mendedOptions: withDirectory,
 			rule:          "forgottenInRestart", advice: `does not survive a restart`,
-			evidence: `was killed`,
+			evidence: `the bench killed n0`,
 		},
 		{
 			name: "local",

@@ -94,11 +94,7 @@ func forgottenInRestart(r *run, a checker.Anomaly) explanation {
 	if len(kills) == 0 || slices.ContainsFunc(sample(where(r.Ops, isMissing)), r.comesBack) {
 		return explanation{}
 	}
-	return explanation{
-		evidence: []string{fmt.Sprintf("%s was killed at %s, and had lost the key afterward",
-			culprit.Node, seconds(kills[0].Time))},
-		advice: r.restartAdvice(adviceStore),
-	}
+	return explanation{kill: &kills[0], advice: r.restartAdvice(adviceStore)}
 }
 
 // comesBack reports whether a key that an operation has missed is found again without a write. The
@@ -128,6 +124,7 @@ func elementGoneAfterRestart(r *run, a checker.Anomaly) explanation {
 		}
 		if kills := r.killsBetween(had, final); len(kills) > 0 {
 			return explanation{
+				kill: &kills[0],
 				evidence: []string{fmt.Sprintf("%s last returned it at %s, and was killed at %s",
 					had.Node, seconds(had.Returned.Time), seconds(kills[0].Time))},
 				advice: r.restartAdvice(fmt.Sprintf("%s did not get %s back after a restart. Load "+
@@ -177,9 +174,9 @@ func countedFromRestart(r *run, a checker.Anomaly) explanation {
 		low, high := r.sumsSince(kill, op)
 		return low <= *read.Value && *read.Value <= high
 	}))
-	if len(e.evidence) > 0 {
-		e.evidence = append(e.evidence,
-			fmt.Sprintf("%d fits a counter that started again from 0 then", *read.Value))
+	if e.kill != nil {
+		e.evidence = []string{fmt.Sprintf("%d fits a counter that started again from 0 at %s",
+			*read.Value, seconds(e.kill.Time))}
 	}
 	return e
 }
@@ -199,16 +196,16 @@ func (r *run) sumsSince(kill history.Moment, read *history.Op) (low, high int) {
 	return low, high
 }
 
-// lostWithMajority names the first of some kills that hit a majority at once. It blames the kill
-// only if the nodes had no directories: no replication protects data in memory against that.
+// lostWithMajority singles out the first of some kills that hit a majority at once. It blames the
+// kill only if the nodes had no directories: no replication protects data in memory then.
 func (r *run) lostWithMajority(kills []history.Moment) explanation {
 	if r.failedBeforeKills() {
 		return explanation{}
 	}
 	for _, kill := range kills {
-		hit := where(r.Nodes, func(n string) bool { return slices.Contains(r.Kills(n), kill) })
+		hit := killedAt(r.History, kill)
 		if 2*len(hit) > len(r.Nodes) && !r.traffic().usesServices() {
-			e := explanation{evidence: []string{killLine(kill, hit...)}}
+			e := explanation{kill: &kill}
 			seemsInMemory := r.storage == UnknownStorage && !r.outlives(kill, hit)
 			if r.storage == InMemory || seemsInMemory {
 				e.advice = r.restartAdvice(adviceStore)
@@ -260,8 +257,4 @@ func dataOf(op *history.Op) (written, read []datum) {
 		}
 	}
 	return written, read
-}
-
-func killLine(kill history.Moment, nodes ...string) string {
-	return fmt.Sprintf("the bench killed %s at %s", listNodes(nodes), seconds(kill.Time))
 }
