@@ -14,6 +14,7 @@ import (
 	"maelraft/maelstrom/workbench/figures"
 	"maelraft/maelstrom/workbench/history"
 	"maelraft/maelstrom/workbench/internal/browse"
+	"maelraft/maelstrom/workbench/internal/diagnosis"
 	"maelraft/maelstrom/workbench/internal/judge"
 	"maelraft/maelstrom/workbench/internal/options"
 	"maelraft/maelstrom/workbench/internal/resultfile"
@@ -124,7 +125,7 @@ func (s Source) Check(ctx context.Context, opts Options) (Result, error) {
 	r.Notes, r.Unserved, r.NullLists = h.Remarks, judge.CountUnserved(h), judge.CountNullLists(h)
 	r.Figures.Operations, r.Figures.ByFunction = figures.Count(h.Ops)
 	r.Conclude(r.Found)
-	r.Explained = r.FirstFinding()
+	r.Explained = diagnosis.NameKills(h, r.FirstFinding())
 	if s.run != nil && !opts.Raft && !opts.hasOtherModels(h) {
 		r.Explained = s.run.explained(r.Explained)
 	}

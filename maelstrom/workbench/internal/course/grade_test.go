@@ -199,6 +199,16 @@ func TestFaultsJudgeSafetyOnly(t *testing.T) {
 	}
 }
 
+func TestFailedHistoryNamesTheKill(t *testing.T) {
+	t.Parallel()
+	const kill = "Between these operations, the bench killed n0 at 2.000 s."
+	r := report.Result{Findings: []report.Finding{{Anomaly: &checker.Anomaly{}, Kill: kill}}}
+	r.Checked.Strict.Verdict = checker.Invalid
+	if got := failures(historyChecks(Faults, r)); !strings.Contains(got, kill) {
+		t.Errorf("got %q", got)
+	}
+}
+
 func TestStallIsTheFirstHint(t *testing.T) {
 	t.Parallel()
 	s, r := stageOf("one-vote-per-term"), report.Result{Stalls: []string{"seen"}}
