@@ -71,6 +71,9 @@ type Result struct {
 	// Finals is the result of the final operations after all faults were healed, or nil if there
 	// were none.
 	Finals *load.Finals `json:"finals,omitempty"`
+	// LacksFinalReads reports that nodes were killed in a test that could have had final reads, but
+	// had none.
+	LacksFinalReads bool `json:"lacks_final_reads,omitempty"`
 	// Scenarios has the outcome of each scenario that --scenario names.
 	Scenarios []Scenario `json:"scenarios,omitempty"`
 	// Begun is the wall-clock time at which the load started. All other times are relative to it,
@@ -102,6 +105,10 @@ func (r Result) page() string {
 func (r Result) Remarks() []string {
 	remarks := slices.Concat(r.Faults.Notes(), r.Faults.GuessNotes(), r.outageNotes(),
 		r.LastCut.Notes(), r.stalenessNotes(), r.Unserved.Notes())
+	if r.LacksFinalReads {
+		remarks = append(remarks,
+			"Not checked: whether every node kept every write. Add --final-reads.")
+	}
 	if r.NullLists > 0 {
 		remarks = append(remarks, fmt.Sprintf("%s null, which counts as an empty list.",
 			printable.Count(r.NullLists, "reply has", "replies have")))

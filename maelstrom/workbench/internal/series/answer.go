@@ -188,6 +188,7 @@ func addRemarks(sum *report.Result, r store.Result) {
 	sum.Faults.Add(r.Faults)
 	sum.Unserved.Add(r.Unserved)
 	sum.NullLists += r.NullLists
+	sum.LacksFinalReads = sum.LacksFinalReads || r.LacksFinalReads
 	sum.LastCut = cmp.Or(r.LastCut, sum.LastCut)
 }
 
