@@ -11,6 +11,7 @@
 //	toy_members  the toy's replies to admin requests
 //	sketch       an event loop, on which a test writes a small node of its own
 //	mistake      a faulty sketch, the advice that it must get, and its last screen
+//	disk         a sketch for any workload, whose disk loses updates in a kill
 //	raft         a plain Raft with optional bugs, for the scenarios
 //	files        helpers that read and write files
 package systemtest

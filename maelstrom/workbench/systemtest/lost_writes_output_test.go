@@ -1,0 +1,120 @@
+package systemtest
+
+import (
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/internal/check"
+	"maelraft/maelstrom/workbench/internal/options"
+	"maelraft/maelstrom/workbench/internal/resultfile"
+	"maelraft/maelstrom/workbench/internal/store"
+	"maelraft/maelstrom/workbench/report"
+)
+
+// killedOnce returns a test of five nodes, of which the plan kills only the one with the disk.
+func killedOnce(t *testing.T, workload string, forgets amnesia) mistake {
+	return mistake{
+		name: workload, node: (&lossyDisk{forgets: forgets}).serving(workload),
+		options: Flags{
+			NodeCount: 5, Concurrency: "30", Rate: 30, DataFlag: "--data-dir",
+			NemesisPlan: planOf(t, "1s 1.1s kill n0\n"),
+		},
+	}
+}
+
+func TestKillOfOneNodeIsNamedInEveryOutput(t *testing.T) {
+	t.Parallel()
+	const want = "the bench killed n0 at 1.00"
+	for _, workload := range durableWorkloads {
+		t.Run(workload, func(t *testing.T) {
+			r, text := killedOnce(t, workload, forgetsLastWrite).run(t, workload)
+			_, answer, _ := strings.Cut(text, "Result: INVALID")
+			outputs := map[string]string{"the summary": answer}
+			for _, name := range []string{report.PageFile, resultfile.Name} {
+				content, _ := os.ReadFile(filepath.Join(r.Store, name)) // a missing file names no kill
+				outputs[name] = string(content)
+			}
+			outputs["the check of the run"] = checkedText(t, r.Store)
+			outputs["the check of its history"] = checkedText(t, r.Store, store.HistoryFile)
+			for name, output := range outputs {
+				if !strings.Contains(output, want) {
+					t.Errorf("%s lacks %q", name, want)
+				}
+			}
+			if advice := r.FirstFinding().Advice; strings.Contains(advice, "does not survive") {
+				t.Errorf("most of the data has survived, but the advice is %q", advice)
+			}
+		})
+	}
+}
+
+// checkedText returns the text of the finding that maelraft check shows for a path.
+func checkedText(t *testing.T, path ...string) string {
+	source, err := check.Find(filepath.Join(path...))
+	if err != nil {
+		t.Fatal(err)
+	}
+	r, err := source.Check(t.Context(), check.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return r.Explained.Text
+}
+
+func TestPassWithoutFinalReadsSaysWhatIsNotChecked(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		workload string
+		options  Flags
+		want     bool
+	}{
+		"kill":           {options.LinKV, Flags{}, true},
+		"final reads":    {options.LinKV, Flags{FinalReads: true}, false},
+		"no kill":        {options.LinKV, Flags{NemesisPlan: planOf(t, "1s 1.1s pause n1\n")}, false},
+		"other workload": {"g-set", Flags{}, false},
+	} {
+		m := killedOnce(t, c.workload, forgetsNothing)
+		m.options = m.options.With(c.options)
+		r, text := m.run(t, c.workload)
+		if r.Verdict != checker.Valid || strings.Contains(text, "Add --final-reads") != c.want {
+			t.Errorf("%s: the test is %s, with the remarks %q", name, r.Verdict, r.Remarks())
+		}
+	}
+}
+
+// frozenAfterRestart keeps its registers on disk. After a restart it acknowledges the updates of
+// the old ones without storing them, as if its clock had gone back.
+func frozenAfterRestart(workload string) func(*sketch) {
+	return func(n *sketch) {
+		state := onDisk(n, "state", fields{})
+		old := maps.Clone(state)
+		for _, kind := range []string{"read", "write", "cas", "txn"} {
+			n.on[kind] = func(m letter) {
+				reply, _ := execute(workload, state, m)
+				maps.Copy(state, old)
+				n.okOrFail(m, reply)
+			}
+		}
+	}
+}
+
+func TestOldKeysStillGetUpdatesAfterAKill(t *testing.T) {
+	t.Parallel()
+	for _, workload := range []string{options.LinKV, "txn-rw-register"} {
+		fails := func(seed uint64) bool {
+			m := killedOnce(t, workload, forgetsNothing)
+			m.node = frozenAfterRestart(workload)
+			m.options = m.options.With(Flags{NodeCount: 1, Rate: 100, Seed: seed})
+			r, _ := m.run(t, workload)
+			return r.Verdict == checker.Invalid
+		}
+		if !slices.ContainsFunc([]uint64{1, 2, 3}, fails) { // a short test may have no idle key
+			t.Errorf("the node passes every test of %s", workload)
+		}
+	}
+}
