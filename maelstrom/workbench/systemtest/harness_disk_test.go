@@ -3,11 +3,13 @@ package systemtest
 import (
 	"encoding/json"
 	"slices"
+	"strconv"
 	"sync"
 
 	"maelraft/maelstrom/workbench/checker/isolation"
 	"maelraft/maelstrom/workbench/history"
 	"maelraft/maelstrom/workbench/internal/options"
+	"maelraft/maelstrom/workbench/workload/kafka"
 	"maelraft/maelstrom/workbench/workload/linkv"
 	"maelraft/maelstrom/workbench/workload/txn"
 )
@@ -78,8 +80,8 @@ func (d *lossyDisk) hasLostAcknowledged(h *history.History) bool {
 	})
 }
 
-// isRaced reports whether each register that an operation writes is also written by a concurrent
-// one that has succeeded. No history shows the loss of such a write: it may have come first.
+// isRaced reports whether a concurrent operation has also written each register or committed offset
+// that an operation writes. No history shows the loss of such a write: it may have come first.
 func isRaced(h *history.History, op *history.Op) bool {
 	var raced []int
 	for _, other := range h.Ops {
@@ -97,6 +99,12 @@ func overwrittenKeys(op *history.Op) (keys []int) {
 	switch o := op.Operation.(type) {
 	case *linkv.Write:
 		keys = append(keys, o.Key)
+	case *kafka.Poll:
+		for name, messages := range o.Messages {
+			if key, err := strconv.Atoi(name); err == nil && len(messages) > 0 {
+				keys = append(keys, key)
+			}
+		}
 	case *txn.Transaction:
 		for _, m := range o.MicroOps {
 			if m.F == isolation.Write {
