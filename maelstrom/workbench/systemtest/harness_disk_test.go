@@ -92,6 +92,9 @@ func isRaced(h *history.History, op *history.Op) bool {
 	}
 	keys := overwrittenKeys(op)
 	isSafe := func(key int) bool { return !slices.Contains(raced, key) }
+	if _, isPoll := op.Operation.(*kafka.Poll); isPoll { // its other keys may repeat older commits
+		return slices.ContainsFunc(keys, func(key int) bool { return !isSafe(key) })
+	}
 	return len(keys) > 0 && !slices.ContainsFunc(keys, isSafe)
 }
 

@@ -36,7 +36,7 @@ func TestKillOfOneNodeIsNamedInEveryOutput(t *testing.T) {
 			_, answer, _ := strings.Cut(text, "Result: INVALID")
 			outputs := map[string]string{"the summary": answer}
 			for _, name := range []string{report.PageFile, resultfile.Name} {
-				content, _ := os.ReadFile(filepath.Join(r.Store, name)) // a missing file names no kill
+				content, _ := os.ReadFile(filepath.Join(r.Store, name)) // empty on error
 				outputs[name] = string(content)
 			}
 			outputs["the check of the run"] = checkedText(t, r.Store)
@@ -68,6 +68,7 @@ func checkedText(t *testing.T, path ...string) string {
 
 func TestPassWithoutFinalReadsSaysWhatIsNotChecked(t *testing.T) {
 	t.Parallel()
+	pausing := Flags{NemesisPlan: planOf(t, "1s 1.1s pause n1\n")}
 	for name, c := range map[string]struct {
 		workload string
 		options  Flags
@@ -75,7 +76,7 @@ func TestPassWithoutFinalReadsSaysWhatIsNotChecked(t *testing.T) {
 	}{
 		"kill":           {options.LinKV, Flags{}, true},
 		"final reads":    {options.LinKV, Flags{FinalReads: true}, false},
-		"no kill":        {options.LinKV, Flags{NemesisPlan: planOf(t, "1s 1.1s pause n1\n")}, false},
+		"no kill":        {options.LinKV, pausing, false},
 		"other workload": {"g-set", Flags{}, false},
 	} {
 		m := killedOnce(t, c.workload, forgetsNothing)

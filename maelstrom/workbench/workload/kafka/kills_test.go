@@ -15,7 +15,7 @@ import (
 
 // pollOnce polls a node that has one message in each of the keys. It returns the poll as a history
 // file has it, and the keys that the client has committed.
-func pollOnce(t *testing.T, filter *commitFilter, keys ...string) (stored Poll, committed []string) {
+func pollOnce(t *testing.T, f *commitFilter, keys ...string) (stored Poll, committed []string) {
 	client := workload.NewClient("n0", func(_ context.Context, body []byte) ([]byte, error) {
 		request, msgs := gjson.ParseBytes(body), map[string][][]int{}
 		named := slices.Sorted(maps.Keys(request.Get("offsets").Map()))
@@ -32,7 +32,7 @@ func pollOnce(t *testing.T, filter *commitFilter, keys ...string) (stored Poll, 
 		})
 	})
 	client.Session = beginning(keys)
-	p := &Poll{filter: filter}
+	p := &Poll{filter: f}
 	if err := p.Invoke(t.Context(), client); err != nil {
 		t.Fatal(err)
 	}
