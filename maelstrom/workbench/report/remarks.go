@@ -14,6 +14,10 @@ import (
 func (r Result) Remarks() []string {
 	remarks := slices.Concat(r.Faults.Notes(), r.Faults.GuessNotes(), r.outageNotes(),
 		r.LastCut.Notes(), r.stalenessNotes(), r.servedNotes())
+	if r.LacksFinalReads {
+		remarks = append(remarks,
+			"Not checked: whether every node kept every write. Add --final-reads.")
+	}
 	if r.NullLists > 0 {
 		remarks = append(remarks, fmt.Sprintf("%s null, which counts as an empty list.",
 			printable.Count(r.NullLists, "reply has", "replies have")))

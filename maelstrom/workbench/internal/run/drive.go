@@ -97,6 +97,7 @@ func (b *bench) drive(ctx context.Context) error {
 	if err := b.load.SetUp(ctx); err != nil {
 		return b.withStalls(err)
 	}
+	b.load.Listener = b.workload // loadWorkload may have hidden its optional interfaces
 	before := b.cluster.Processor()
 	defer func() { b.Stalls = b.findStalls() }()
 	b.recorder.Begin()
@@ -151,6 +152,16 @@ func (b *bench) drive(ctx context.Context) error {
 	return err
 }
 
+// omitsFinalReads reports whether --final-reads would add final reads to the test. A stage of the
+// course and the Maelstrom mode do not accept that flag.
+func (b *bench) omitsFinalReads() bool {
+	t := b.Test
+	if t.Caller.Challenge != "" || t.Load.MaelstromPhases {
+		return false
+	}
+	return t.Load.Workload == "lin-kv" && len(b.workload.Final()) == 0
+}
+
 // holdLastCut waits while the cut that a challenge adds outlasts the load.
 func (b *bench) holdLastCut(ctx context.Context) {
 	if cut := b.Test.Faults.LastCut; cut != nil && cut.Outlasts > 0 {
@@ -187,7 +198,7 @@ func (b *bench) startNemesis(ctx, side context.Context, wg *sync.WaitGroup) {
 		Target: b.cluster, Nodes: nodes, Recorder: b.recorder, Limit: limit,
 		Board: b.board, Askers: askers, Patient: members.StatusLimit(t.Faults.Delay.Mean),
 		Fail: b.cluster.Fail, Confirm: b.confirmFaults,
-		Opened: func() { close(opened) },
+		Opened: func() { close(opened) }, Killed: b.load.Killed,
 	}
 	if t.Faults.AimAtLeader {
 		b.nemesis.Overheard = b.overheard
