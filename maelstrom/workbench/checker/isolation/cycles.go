@@ -31,8 +31,8 @@ const (
 var classes = []class{
 	{name: DirtyWrite, along: ww},
 	{name: CircularFlow, along: ww | wr},
-	{name: NonAdjacent, along: ww | wr | rw, rw: apart},
-	{name: WriteSkew, along: ww | wr | rw},
+	{name: NonAdjacent, along: ww | wr | rw | inferred, rw: apart},
+	{name: WriteSkew, along: ww | wr | rw | inferred},
 }
 
 // orders lists the additional orders between transactions, weakest first.
@@ -77,7 +77,7 @@ func (a *analysis) findLongForks() {
 		return
 	}
 	a.search.reset()
-	c := class{along: ww | wr | rw, rw: afterRead}
+	c := class{along: ww | wr | rw | chained, rw: afterRead}
 	for _, part := range a.search.components(c) {
 		a.reportCycle(longFork, a.search.shortestCycle(c, part))
 	}
@@ -94,12 +94,12 @@ func (a *analysis) inElleGraph(e edge, reasons reason) bool {
 }
 
 // forbiddenClasses returns the classes that contain a forbidden anomaly, and one class that
-// includes them all. Process order is part of real-time order, so a class is not checked with the
+// includes them all. If process order is part of real-time order, a class is not checked with the
 // former if it is checked with the latter.
 func (a *analysis) forbiddenClasses() (forbidden []class, all class) {
 	for _, order := range orders {
 		for _, c := range classes {
-			if order.along == process && a.forbids(c.name+Realtime) {
+			if order.along == process && a.forbids(c.name+Realtime) && !a.hasOverlappingSession {
 				continue
 			}
 			c.order, c.along = order.name, c.along|order.along

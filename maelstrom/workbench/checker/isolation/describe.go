@@ -67,7 +67,7 @@ func (a *analysis) reportCycle(name string, cycle []edge) {
 	found := checker.Anomaly{Name: name, Meaning: meanings[name]}
 	a.noticed[name] = true
 	if a.found.Counts[name] < checker.MaxExamples {
-		a.explain(&found, cycle)
+		a.explain(&found, a.withPremises(cycle))
 	}
 	a.found.Add(found)
 }
@@ -96,6 +96,9 @@ func (a *analysis) explain(found *checker.Anomaly, edges []edge) {
 		if e.reason == implied {
 			why = fmt.Sprintf("both wrote to key %d, and T%d, which depends on T%d, read the %d of T%d",
 				a.writes[e.write].key, number[edges[i-1].to], m, a.writes[e.write].value, n)
+		}
+		if e.isInferred() {
+			why = a.describeInferred(e, number)
 		}
 		found.Arrows = append(found.Arrows, checker.Arrow{From: m - 1, To: n - 1, Label: label})
 		found.Story = append(found.Story, fmt.Sprintf("T%d came before T%d: %s", m, n, why))

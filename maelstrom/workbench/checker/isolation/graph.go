@@ -18,6 +18,12 @@ const (
 	process                     // the same client invoked T2 after T1
 	realtime                    // T1 completed before T2 was invoked
 	implied                     // a transaction that sees T1 read T2's version of a key of T1
+
+	// These two mark a ww or rw edge that rests on an inferred order of two writes.
+	chained   // a chain of dependencies leads from the earlier writer to the later
+	witnessed // one leads from the earlier writer to a reader of the later
+
+	inferred = chained | witnessed
 )
 
 // edge leads from a transaction to one that must follow it. An edge with several reasons depends on
@@ -27,6 +33,9 @@ type edge struct {
 	reason   reason
 	write    int32 // the write that proves the dependency, or none
 }
+
+// isAlong reports whether the edge needs no other reasons than the given ones.
+func (e edge) isAlong(reasons reason) bool { return e.reason&^reasons == 0 }
 
 // graph is the dependency graph. Its vertices are the transactions, followed by auxiliary vertices.
 // An edge to an auxiliary vertex stands for an edge to each transaction that is reachable from
@@ -58,6 +67,49 @@ func (g *graph) sort() {
 		next[e.from]++
 	}
 	g.edges = sorted
+}
+
+func (g *graph) edgesFrom(v int32) []edge { return g.edges[g.first[v]:g.first[v+1]] }
+
+// arrange gives each transaction a position after those on which it depends, by the edges with the
+// given reasons and by the extra ones. It otherwise keeps the order of the history. It returns false
+// if there is a cycle. This is Kahn's algorithm.
+func (g *graph) arrange(position []int32, along reason, extra map[int32][]edge) bool {
+	eachSuccessor := func(from int32, visit func(to int32)) {
+		for _, e := range g.edgesFrom(from) {
+			if e.isAlong(along) {
+				visit(e.to)
+			}
+		}
+		for _, e := range extra[from] {
+			visit(e.to)
+		}
+	}
+	count := int32(len(position))
+	waiting := make([]int32, g.vertices) // by vertex, the number of edges from unplaced ones
+	for from := range g.vertices {
+		waiting[from]++ // until its turn comes
+		eachSuccessor(from, func(to int32) { waiting[to]++ })
+	}
+	placed, ready := int32(0), []int32(nil)
+	release := func(to int32) {
+		if waiting[to]--; waiting[to] == 0 {
+			ready = append(ready, to)
+		}
+	}
+	for turn := range g.vertices {
+		release((turn + count) % g.vertices) // auxiliary vertices first
+		for len(ready) > 0 {
+			from := ready[len(ready)-1]
+			ready = ready[:len(ready)-1]
+			if from < count {
+				position[from] = placed
+				placed++
+			}
+			eachSuccessor(from, release)
+		}
+	}
+	return placed == count
 }
 
 // writeTree is a segment tree of auxiliary vertices over a sequence of writes to one key, so that
@@ -121,6 +173,9 @@ func (a *analysis) addProcesses() {
 		t := a.transactions[n]
 		if before, any := last[t.Process]; any {
 			a.graph.add(before, n, process, none)
+			if !a.LikeElle && !a.transactions[before].Before(t.Op) {
+				a.hasOverlappingSession = true
+			}
 		}
 		if t.Outcome == history.OK {
 			last[t.Process] = n

@@ -3,7 +3,8 @@
 // means that no serial order explains the reads, and the types of its edges determine which models
 // are violated. This is the method of Elle (Kingsbury and Alvaro, 2020), in time linear in the size
 // of the history. The strict check adds the models that are defined by what a transaction must see;
-// see visibility.go. This package is for maelraft's own use.
+// see visibility.go. It also orders more writes; see inference.go. This package is for maelraft's
+// own use.
 //
 // Transactions work on lists or on registers. Lists reveal more, because a read shows the order of
 // all earlier appends.
@@ -40,66 +41,25 @@ type Checker struct {
 // if no transaction committed, or if a value was written twice to the same key. The Doubts of the
 // result then say why.
 func (c Checker) Check(transactions []Transaction) checker.Reading {
+	return c.check(transactions).found
+}
+
+func (c Checker) check(transactions []Transaction) *analysis {
 	a, ok := c.analyze(transactions)
 	if ok {
 		a.judge()
 	}
-	return a.found
-}
-
-// Strongest returns the strongest models that the history satisfies.
-func (c Checker) Strongest(transactions []Transaction) []Model {
-	strongest, _ := c.Classify(transactions)
-	return strongest
-}
-
-// Classify is like Strongest, and also reports whether the history violates all stronger models. It
-// may not if a check is undecided, as when a search has reached its limit.
-func (c Checker) Classify(transactions []Transaction) (strongest []Model, isExact bool) {
-	isExact = true
-	// One graph serves all models that forbid aborted reads.
-	c.Models = []Model{ReadCommitted}
-	if a, ok := c.analyze(transactions); ok && a.found.Verdict == checker.Valid {
-		for _, model := range slices.Backward(models) {
-			isImplied := func(s Model) bool { return s.includes(model.name) }
-			if !model.name.Forbids(AbortedRead) || slices.ContainsFunc(strongest, isImplied) {
-				continue
-			}
-			verdict := a.verdictUnder(model.name)
-			isExact = isExact && verdict != checker.Unknown
-			if verdict == checker.Valid {
-				strongest = append(strongest, model.name)
-			}
-		}
-	}
-	c.Models = []Model{ReadUncommitted}
-	if len(strongest) > 0 {
-		return strongest, isExact
-	}
-	verdict := c.Check(transactions).Verdict
-	if verdict == checker.Valid {
-		return c.Models, isExact
-	}
-	return nil, verdict == checker.Invalid
-}
-
-// verdictUnder judges the graph anew, under one model.
-func (a *analysis) verdictUnder(m Model) checker.Verdict {
-	for anomaly := range a.noticed {
-		if m.Forbids(anomaly) {
-			return checker.Invalid
-		}
-	}
-	a.Models, a.found = []Model{m}, checker.Reading{Verdict: checker.Valid}
-	a.judge()
-	return a.found.Verdict
+	return a
 }
 
 // analyze builds the dependency graph, and reports the anomalies that need no search in it. It
 // returns false if the history has no graph.
 func (c Checker) analyze(transactions []Transaction) (a *analysis, ok bool) {
 	happened := func(t Transaction) bool { return t.Outcome == history.OK }
-	a = &analysis{Checker: c, transactions: transactions, noticed: map[string]bool{}}
+	a = &analysis{
+		Checker: c, transactions: transactions, noticed: map[string]bool{},
+		views: map[view]*visibility{}, hasTotalOrders: map[reason]bool{},
+	}
 	if !slices.ContainsFunc(transactions, happened) {
 		a.reportEmpty("no transaction committed, so there is nothing to check; " +
 			"look at the errors and timeouts of the operations")
@@ -137,6 +97,7 @@ func (a *analysis) judge() {
 		a.checkVisibility()
 	}
 	if !a.LikeElle && a.found.Verdict != checker.Invalid {
+		a.checkInferredOrders()
 		a.findLongForks()
 	}
 	if a.lacksWrites {
@@ -176,10 +137,16 @@ type analysis struct {
 	hasUnrecordedWriter, lacksWrites bool
 	// isSettled marks the transactions that had committed before the final reads, as far as known.
 	isSettled []bool
-	graph     graph
-	search    *search
-	accesses  *accesses // nil until a check of visibility needs it
-	views     map[view]*visibility
+	// hasOverlappingSession is set if real time does not include the order of each client, as in a
+	// file without invocations.
+	hasOverlappingSession bool
+
+	graph    graph
+	search   *search
+	accesses *accesses // nil until a check of visibility or an inference needs it
+	views    map[view]*visibility
+	// hasTotalOrders holds the result of inferOrders for each order with which it has run.
+	hasTotalOrders map[reason]bool
 }
 
 type keyValue struct{ key, value int }
@@ -204,6 +171,7 @@ type key struct {
 	writes  []int32
 	reads   []read
 	updates []update
+	orders  []writeOrder // those that have been inferred
 	// The lengths of the longest list that was read, and of the longest with a phantom element.
 	longestRead, longestPhantom int
 	phantomReader               int32 // the transaction that read the latter

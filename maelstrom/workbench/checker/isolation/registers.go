@@ -9,6 +9,9 @@ import (
 	"maelraft/maelstrom/workbench/history"
 )
 
+// maxDirectEdges is the number of writes up to which an edge to each is cheaper than a writeTree.
+const maxDirectEdges = 4
+
 // version is one state of a register: the value of a write, or the initial null.
 type version struct {
 	writer  int32 // none for null
@@ -29,7 +32,7 @@ func (a *analysis) orderRegisters() {
 		}
 		for _, w := range slices.Sorted(maps.Keys(versions)) {
 			if v := versions[w]; v.unwritten {
-				v.precede(a.newWriteTree(v.updates), 0, 0)
+				v.precedeAll(a, v.updates, 0)
 			}
 		}
 		last, known := a.last(k)
@@ -40,9 +43,9 @@ func (a *analysis) orderRegisters() {
 					a.graph.add(v.writer, by, wr, w)
 				}
 			}
-			v.precede(a.newWriteTree(v.updates), 0, 0)
+			v.precedeAll(a, v.updates, 0)
 			if known && w != last && a.isSettled[a.writes[w].by] {
-				v.precede(a.newWriteTree([]int32{last}), 0, 0)
+				v.precedeAll(a, []int32{last}, 0)
 			}
 			if !a.LikeElle {
 				v.precede(writes, realtime, a.after(v, writes))
@@ -58,6 +61,22 @@ func (v *version) precede(later *writeTree, besides reason, start int) {
 	}
 	for _, by := range v.readers {
 		later.precede(by, rw|besides, start)
+	}
+}
+
+// precedeAll orders a version before the versions of some writes.
+func (v *version) precedeAll(a *analysis, later []int32, besides reason) {
+	if len(later) > maxDirectEdges {
+		v.precede(a.newWriteTree(later), besides, 0)
+		return
+	}
+	for _, w := range later {
+		if v.writer != none {
+			a.graph.add(v.writer, a.writes[w].by, ww|besides, w)
+		}
+		for _, by := range v.readers {
+			a.graph.add(by, a.writes[w].by, rw|besides, w)
+		}
 	}
 }
 

@@ -35,12 +35,20 @@ type hop struct {
 }
 
 func newSearch(g *graph, transactions int) *search {
-	n := 2 * g.vertices
-	return &search{
-		graph: g, firstAux: int32(transactions), removed: make([]bool, g.vertices),
-		index: make([]int32, n), low: make([]int32, n),
-		inside: make([]int32, g.vertices), reached: make([]int32, n), via: make([]hop, n),
+	s := &search{graph: g, firstAux: int32(transactions)}
+	s.grow()
+	return s
+}
+
+// grow makes room for the vertices that have been added to the graph.
+func (s *search) grow() {
+	if len(s.removed) == int(s.vertices) {
+		return
 	}
+	n := 2 * s.vertices
+	s.removed, s.inside = make([]bool, s.vertices), make([]int32, s.vertices)
+	s.index, s.low = make([]int32, n), make([]int32, n)
+	s.reached, s.via = make([]int32, n), make([]hop, n)
 }
 
 // reset restores all vertices and the budget.
@@ -55,7 +63,7 @@ func (s *search) step(c class, from state, e edge) (to state, ok bool) {
 	if e.reason&rw != 0 {
 		now = 1
 	}
-	ok = e.reason&^c.along == 0 && !s.removed[e.to]
+	ok = e.isAlong(c.along) && !s.removed[e.to]
 	switch {
 	case e.from >= s.firstAux:
 		now = before // the edge continues the one that led to the auxiliary vertex

@@ -30,7 +30,11 @@ type sighting struct {
 	next int   // the index of the sighting of the edge's end, or none for the reader
 }
 
-func (a *analysis) indexAccesses() *accesses {
+// indexAccesses fills in a.accesses, unless that has been done.
+func (a *analysis) indexAccesses() {
+	if a.accesses != nil {
+		return
+	}
 	count := len(a.transactions)
 	x := &accesses{
 		firstRead: make([]int32, count+1), firstWrite: make([]int32, count+1),
@@ -57,7 +61,7 @@ func (a *analysis) indexAccesses() *accesses {
 			next[r.by]++
 		}
 	}
-	return x
+	a.accesses = x
 }
 
 func (x *accesses) readsOf(n int32) []keyRead { return x.reads[x.firstRead[n]:x.firstRead[n+1]] }
@@ -96,20 +100,54 @@ func (v *visibility) lookBack(n int32, sighted int, floor int32) {
 		return
 	}
 	for own := v.firstWrite[n]; own < v.firstWrite[n+1]; own++ {
-		follows := func(w int32) bool {
-			return v.add(sighting{edge{v.writes[w].by, n, ww, own}, none, sighted}, floor)
-		}
-		for w := v.writes[own].follows; w != none && follows(w); w = v.writes[w].follows {
-			if v.sight&transitive != 0 || v.steps <= 0 {
-				break // a transitive search continues from that writer
-			}
-		}
 		for _, w := range v.precedingFinal(own) {
 			if v.isSettled[v.writes[w].by] {
-				follows(w)
+				v.add(sighting{edge{v.writes[w].by, n, ww, own}, none, sighted}, floor)
+			}
+		}
+		if v.sight&transitive == 0 {
+			v.lookBackInKey(own, floor)
+		} else if w := v.writes[own].follows; w != none { // the search continues from that writer
+			v.add(sighting{edge{v.writes[w].by, n, ww, own}, none, sighted}, floor)
+		}
+	}
+}
+
+// lookBackInKey adds the writers whose writes to a key precede one of the reader's own.
+func (v *visibility) lookBackInKey(own, floor int32) {
+	type step struct {
+		write int32
+		reason
+	}
+	reader := v.writes[own].by
+	for queue := []step{{own, ww}}; len(queue) > 0 && v.steps > 0; queue = queue[1:] {
+		w, why := queue[0].write, queue[0].reason
+		if w == none || v.walked[w] == v.searches {
+			continue
+		}
+		v.walked[w] = v.searches
+		if !v.add(sighting{edge{v.writes[w].by, reader, why, own}, none, none}, floor) {
+			continue
+		}
+		queue = append(queue, step{v.writes[w].follows, why})
+		for _, earlier := range v.predecessors[w] {
+			queue = append(queue, step{earlier, ww | chained})
+		}
+	}
+}
+
+// chainedPredecessors returns for each write those that a chain of wr and ww edges puts before it.
+func (a *analysis) chainedPredecessors() map[int32][]int32 {
+	a.inferOrders(0)
+	predecessors := map[int32][]int32{}
+	for _, k := range a.keys {
+		for _, o := range k.orders {
+			if o.reason == chained {
+				predecessors[o.later] = append(predecessors[o.later], o.earlier)
 			}
 		}
 	}
+	return predecessors
 }
 
 // precedingFinal returns all writes to a register if the given one is its final value.

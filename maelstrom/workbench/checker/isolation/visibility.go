@@ -98,6 +98,10 @@ type visibility struct {
 	// implied holds the implied edges by their origin, and witness the reader that implies each.
 	implied map[int32][]edge
 	witness map[edge]int32
+
+	// By write, those that a chain orders before it, and the last search that has passed it.
+	predecessors map[int32][]int32
+	walked       []int32
 }
 
 // visibilityOf checks a view, unless that has been done for another model.
@@ -105,14 +109,15 @@ func (a *analysis) visibilityOf(of view) *visibility {
 	if v := a.views[of]; v != nil {
 		return v
 	}
-	if a.accesses == nil {
-		a.accesses, a.views = a.indexAccesses(), map[view]*visibility{}
-	}
+	a.indexAccesses()
 	v := &visibility{
 		analysis: a, view: of, accesses: a.accesses,
 		steps:    baseSteps + stepsPerTransaction*len(a.transactions),
 		position: make([]int32, len(a.transactions)),
 		implied:  map[int32][]edge{}, witness: map[edge]int32{},
+	}
+	if of.sight&(sameKey|transitive) == sameKey { // a transitive search follows the chains itself
+		v.predecessors, v.walked = a.chainedPredecessors(), make([]int32, len(a.writes))
 	}
 	a.views[of] = v
 	v.run()
@@ -123,7 +128,9 @@ func (v *visibility) isViolated() bool { return v.isCyclic || len(v.misses) > 0 
 
 func (v *visibility) run() {
 	for known := -1; len(v.witness) > known && len(v.misses) == 0; {
-		if v.isCyclic = !v.order(); v.isCyclic || v.cutRounds == maxCutRounds {
+		v.isCyclic = !v.graph.arrange(v.position, ww|wr, v.implied)
+		v.steps -= len(v.transactions)
+		if v.isCyclic || v.cutRounds == maxCutRounds {
 			return
 		}
 		known = len(v.witness)
@@ -144,51 +151,6 @@ func (v *visibility) checkReaders() (isComplete bool) {
 		}
 	}
 	return isComplete
-}
-
-// order gives each transaction a position after those on which it depends, and otherwise keeps the
-// order of the history. It returns false if there is a cycle. This is Kahn's algorithm.
-func (v *visibility) order() bool {
-	g, count := &v.graph, int32(len(v.transactions))
-	waiting := make([]int32, g.vertices) // by vertex, the number of edges from unplaced ones
-	for from := range g.vertices {
-		waiting[from]++ // until its turn comes
-		v.eachSuccessor(from, func(to int32) { waiting[to]++ })
-	}
-	placed, ready := int32(0), []int32(nil)
-	release := func(to int32) {
-		if waiting[to]--; waiting[to] == 0 {
-			ready = append(ready, to)
-		}
-	}
-	for turn := range g.vertices {
-		release((turn + count) % g.vertices) // auxiliary vertices first
-		for len(ready) > 0 {
-			from := ready[len(ready)-1]
-			ready = ready[:len(ready)-1]
-			if from < count {
-				v.position[from] = placed
-				placed++
-			}
-			v.eachSuccessor(from, release)
-		}
-	}
-	v.steps -= int(count)
-	return placed == count
-}
-
-// isDependency reports whether an edge orders commits under every model with a view.
-func isDependency(e edge) bool { return e.reason&^(ww|wr) == 0 }
-
-func (v *visibility) eachSuccessor(from int32, visit func(to int32)) {
-	for _, e := range v.graph.edges[v.graph.first[from]:v.graph.first[from+1]] {
-		if isDependency(e) {
-			visit(e.to)
-		}
-	}
-	for _, e := range v.implied[from] {
-		visit(e.to)
-	}
 }
 
 // versionAt returns the position of the writer of the version that a read returned.
@@ -260,7 +222,7 @@ func (v *visibility) report() {
 	}
 	g := &graph{vertices: v.graph.vertices}
 	for from := range g.vertices {
-		g.edges = append(g.edges, v.graph.edges[v.graph.first[from]:v.graph.first[from+1]]...)
+		g.edges = append(g.edges, v.graph.edgesFrom(from)...)
 		g.edges = append(g.edges, v.implied[from]...)
 	}
 	g.sort()

@@ -1,0 +1,98 @@
+package isolation
+
+import (
+	"slices"
+
+	"maelraft/maelstrom/workbench/checker"
+)
+
+// Classification places a history among the models.
+type Classification struct {
+	// Strongest are the strongest models of which no anomaly was found.
+	Strongest []Model
+	// IsProven is set if the history satisfies them. Otherwise it leaves the order of some writes
+	// open, and each possible order may have an anomaly.
+	IsProven bool
+	// IsExact is set if the history violates all stronger models. It may not if a check is
+	// undecided, as when a search has reached its limit.
+	IsExact bool
+}
+
+// CheckAndClassify is like Check, and also classifies the history unless the verdict is unknown.
+func (c Checker) CheckAndClassify(transactions []Transaction) (checker.Reading, Classification) {
+	a := c.check(transactions)
+	found := a.found
+	switch {
+	case found.Verdict == checker.Unknown:
+		return found, Classification{}
+	case found.Verdict == checker.Valid && slices.Contains(c.Models, StrictSerializable):
+		return found, Classification{[]Model{StrictSerializable}, a.proves(StrictSerializable), true}
+	default:
+		return found, c.classify(transactions)
+	}
+}
+
+// Strongest returns the strongest models of which the history has no known anomaly.
+func (c Checker) Strongest(transactions []Transaction) []Model {
+	return c.classify(transactions).Strongest
+}
+
+// Classify is like Strongest, and also reports whether the history violates all stronger models.
+func (c Checker) Classify(transactions []Transaction) (strongest []Model, isExact bool) {
+	found := c.classify(transactions)
+	return found.Strongest, found.IsExact
+}
+
+func (c Checker) classify(transactions []Transaction) Classification {
+	found := Classification{IsProven: true, IsExact: true}
+	// One graph serves all models that forbid aborted reads.
+	c.Models = []Model{ReadCommitted}
+	if a, ok := c.analyze(transactions); ok && a.found.Verdict == checker.Valid {
+		for _, model := range slices.Backward(models) {
+			isImplied := func(s Model) bool { return s.includes(model.name) }
+			if !model.name.Forbids(AbortedRead) || slices.ContainsFunc(found.Strongest, isImplied) {
+				continue
+			}
+			verdict := a.verdictUnder(model.name)
+			found.IsExact = found.IsExact && verdict != checker.Unknown
+			if verdict == checker.Valid {
+				found.Strongest = append(found.Strongest, model.name)
+				found.IsProven = found.IsProven && a.proves(model.name)
+			}
+		}
+	}
+	if len(found.Strongest) > 0 {
+		return found
+	}
+	c.Models = []Model{ReadUncommitted}
+	a := c.check(transactions)
+	if a.found.Verdict != checker.Valid {
+		return Classification{IsExact: a.found.Verdict == checker.Invalid}
+	}
+	return Classification{c.Models, a.proves(ReadUncommitted), found.IsExact}
+}
+
+// verdictUnder judges the graph anew, under one model.
+func (a *analysis) verdictUnder(m Model) checker.Verdict {
+	for anomaly := range a.noticed {
+		if m.Forbids(anomaly) {
+			return checker.Invalid
+		}
+	}
+	a.Models, a.found = []Model{m}, checker.Reading{Verdict: checker.Valid}
+	a.judge()
+	return a.found.Verdict
+}
+
+// proves reports whether a history satisfies a model of which no anomaly was found.
+func (a *analysis) proves(m Model) bool {
+	if a.LikeElle || a.noticed[IncompatibleOrder] {
+		return false
+	}
+	// Under the other models, any order of the writes that agrees with the graph is legal.
+	dependsOnOrder := m.Forbids(LostUpdate) || m.Forbids(longFork)
+	if !a.registers {
+		dependsOnOrder = m.Forbids(LostUpdate) && !m.Forbids(WriteSkew)
+	}
+	return !dependsOnOrder || a.inferOrders(a.orderOf(m))
+}
