@@ -5,6 +5,7 @@ package main
 import (
 	"flag"
 	"fmt"
+	"maps"
 	"os"
 	"os/exec"
 	"regexp"
@@ -14,8 +15,12 @@ import (
 	"maelraft/scripts/internal/pages"
 )
 
-const head = "| Checker | Histories | Legal | Legal, but unknown | Illegal | Illegal, but not " +
-	"invalid | Share of the illegal, % |\n|---|--:|--:|--:|--:|--:|--:|\n"
+// head starts a table whose first column has the given title.
+func head(title string) string {
+	return "| " + title + " | Histories | Legal | Legal, but unknown | Illegal | " +
+		"Illegal, but may pass | Illegal, but not invalid | Share of the illegal, % |\n" +
+		"|---|--:|--:|--:|--:|--:|--:|--:|\n"
+}
 
 var packages = []string{
 	"./maelstrom/workbench/checker/counters", "./maelstrom/workbench/checker/registers",
@@ -44,13 +49,29 @@ func run(histories, page string) error {
 	if err != nil {
 		return fmt.Errorf("%w\n%s", err, out)
 	}
-	rows := row.FindAllString(string(out), -1)
-	slices.Sort(rows)
-	table := head + strings.Join(rows, "\n") + "\n"
+	table := tables(row.FindAllString(string(out), -1))
 	fmt.Print(table)
 	if page == "" {
 		return nil
 	}
 	return pages.Rewrite(page, "### Counts of histories",
 		provenance+".\n\n"+table)
+}
+
+// tables returns a table of all checkers, and one of the models of each checker that has several.
+func tables(rows []string) string {
+	slices.Sort(rows)
+	text := head("Checker")
+	byChecker := map[string]string{}
+	for _, row := range rows {
+		if checker, rest, hasModel := strings.Cut(row, ": "); hasModel {
+			byChecker[strings.TrimPrefix(checker, "| ")] += "| " + rest + "\n"
+		} else {
+			text += row + "\n"
+		}
+	}
+	for _, checker := range slices.Sorted(maps.Keys(byChecker)) {
+		text += "\n" + head(checker+", by model") + byChecker[checker]
+	}
+	return text
 }

@@ -26,7 +26,10 @@ func (c Checker) CheckAndClassify(transactions []Transaction) (checker.Reading, 
 	case found.Verdict == checker.Unknown:
 		return found, Classification{}
 	case found.Verdict == checker.Valid && slices.Contains(c.Models, StrictSerializable):
-		return found, Classification{[]Model{StrictSerializable}, a.proves(StrictSerializable), true}
+		isProven := a.proves(StrictSerializable)
+		return found, Classification{[]Model{StrictSerializable}, isProven, true}
+	case found.Verdict == checker.Valid && a.forbids(AbortedRead):
+		return found, a.classify() // the graph is that of read-committed
 	default:
 		return found, c.classify(transactions)
 	}
@@ -44,32 +47,44 @@ func (c Checker) Classify(transactions []Transaction) (strongest []Model, isExac
 }
 
 func (c Checker) classify(transactions []Transaction) Classification {
-	found := Classification{IsProven: true, IsExact: true}
-	// One graph serves all models that forbid aborted reads.
 	c.Models = []Model{ReadCommitted}
 	if a, ok := c.analyze(transactions); ok && a.found.Verdict == checker.Valid {
-		for _, model := range slices.Backward(models) {
-			isImplied := func(s Model) bool { return s.includes(model.name) }
-			if !model.name.Forbids(AbortedRead) || slices.ContainsFunc(found.Strongest, isImplied) {
-				continue
-			}
-			verdict := a.verdictUnder(model.name)
-			found.IsExact = found.IsExact && verdict != checker.Unknown
-			if verdict == checker.Valid {
-				found.Strongest = append(found.Strongest, model.name)
-				found.IsProven = found.IsProven && a.proves(model.name)
-			}
+		return a.classify()
+	}
+	return c.classifyUncommitted(transactions)
+}
+
+// classify judges one graph under all models that forbid aborted reads.
+func (a *analysis) classify() Classification {
+	found := Classification{IsProven: true, IsExact: true}
+	for _, model := range slices.Backward(models) {
+		isImplied := func(s Model) bool { return s.includes(model.name) }
+		if !model.name.Forbids(AbortedRead) || slices.ContainsFunc(found.Strongest, isImplied) {
+			continue
+		}
+		verdict := a.verdictUnder(model.name)
+		found.IsExact = found.IsExact && verdict != checker.Unknown
+		if verdict == checker.Valid {
+			found.Strongest = append(found.Strongest, model.name)
+			found.IsProven = found.IsProven && a.proves(model.name)
 		}
 	}
 	if len(found.Strongest) > 0 {
 		return found
 	}
+	weakest := a.classifyUncommitted(a.transactions)
+	weakest.IsExact = weakest.IsExact && found.IsExact
+	return weakest
+}
+
+// classifyUncommitted classifies a history that is not valid under read-committed.
+func (c Checker) classifyUncommitted(transactions []Transaction) Classification {
 	c.Models = []Model{ReadUncommitted}
 	a := c.check(transactions)
 	if a.found.Verdict != checker.Valid {
 		return Classification{IsExact: a.found.Verdict == checker.Invalid}
 	}
-	return Classification{c.Models, a.proves(ReadUncommitted), found.IsExact}
+	return Classification{c.Models, a.proves(ReadUncommitted), true}
 }
 
 // verdictUnder judges the graph anew, under one model.

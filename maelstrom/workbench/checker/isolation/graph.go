@@ -52,16 +52,11 @@ func (g *graph) add(from, to int32, why reason, write int32) {
 	}
 }
 
-// sort orders the edges by source vertex and fills in first.
+// sort orders the edges by source vertex and fills in first. It leaves room for more edges.
 func (g *graph) sort() {
-	g.first = make([]int32, g.vertices+1)
-	for _, e := range g.edges {
-		g.first[e.from+1]++
-	}
-	for v := range g.vertices {
-		g.first[v+1] += g.first[v]
-	}
-	next, sorted := slices.Clone(g.first), make([]edge, len(g.edges))
+	g.index()
+	next := slices.Clone(g.first)
+	sorted := make([]edge, len(g.edges), len(g.edges)+len(g.edges)/8)
 	for _, e := range g.edges {
 		sorted[next[e.from]] = e
 		next[e.from]++
@@ -69,11 +64,36 @@ func (g *graph) sort() {
 	g.edges = sorted
 }
 
+// merge is like sort for a graph that has grown since. It copies only the added edges.
+func (g *graph) merge() {
+	old := int(g.first[len(g.first)-1])
+	added := slices.Clone(g.edges[old:])
+	slices.SortStableFunc(added, func(x, y edge) int { return cmp.Compare(x.from, y.from) })
+	for i, e := range slices.Backward(added) {
+		for ; old > 0 && g.edges[old-1].from > e.from; old-- {
+			g.edges[old+i] = g.edges[old-1]
+		}
+		g.edges[old+i] = e
+	}
+	g.index()
+}
+
+// index fills in first.
+func (g *graph) index() {
+	g.first = make([]int32, g.vertices+1)
+	for _, e := range g.edges {
+		g.first[e.from+1]++
+	}
+	for v := range g.vertices {
+		g.first[v+1] += g.first[v]
+	}
+}
+
 func (g *graph) edgesFrom(v int32) []edge { return g.edges[g.first[v]:g.first[v+1]] }
 
 // arrange gives each transaction a position after those on which it depends, by the edges with the
-// given reasons and by the extra ones. It otherwise keeps the order of the history. It returns false
-// if there is a cycle. This is Kahn's algorithm.
+// given reasons and by the extra ones. It otherwise keeps the order of the history. It returns
+// false if there is a cycle. This is Kahn's algorithm.
 func (g *graph) arrange(position []int32, along reason, extra map[int32][]edge) bool {
 	eachSuccessor := func(from int32, visit func(to int32)) {
 		for _, e := range g.edgesFrom(from) {

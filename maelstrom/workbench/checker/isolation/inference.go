@@ -108,8 +108,8 @@ func (a *analysis) inferOrders(order reason) (isTotal bool) {
 	for _, k := range a.keys {
 		f.orderKey(k)
 	}
-	a.graph.sort()
-	a.search.grow()
+	a.graph.merge()
+	a.search = newSearch(&a.graph, len(a.transactions))
 	a.hasTotalOrders[order] = f.isTotal
 	return f.isTotal
 }
@@ -170,8 +170,13 @@ func (f *inference) orderWrite(x access) {
 
 // orderRead orders the version that was read after the writes that the reader must have seen.
 func (f *inference) orderRead(x access) {
+	source := f.writes[x.version].by
 	for _, w := range f.latestBefore(x) {
-		if !f.precedes(f.writes[w].by, f.writes[x.version].by) {
+		switch writer := f.writes[w].by; {
+		case f.precedes(writer, source): // the graph has that order
+		case f.precedes(source, writer): // the read is stale, which this order explains best
+			f.inferred = append(f.inferred, writeOrder{x.version, w, chained | f.order, writer})
+		default:
 			f.inferred = append(f.inferred, writeOrder{w, x.version, witnessed | f.order, x.by})
 		}
 	}

@@ -95,8 +95,8 @@ func (a *analysis) describeInferred(e edge, number map[int32]int) string {
 	}
 	o := a.orderBehind(e)
 	if e.reason&ww != 0 {
-		return fmt.Sprintf("both wrote to key %d, and T%d, which came after T%d, read the %d of T%d",
-			w.key, number[o.end], m, w.value, n)
+		return fmt.Sprintf("both wrote to key %d, and T%d, which came after T%d, read the %d "+
+			"of T%d", w.key, number[o.end], m, w.value, n)
 	}
 	older := a.writes[o.earlier]
 	return fmt.Sprintf("it read the %d of T%d in key %d, which is older than the %d of T%d",

@@ -35,20 +35,11 @@ type hop struct {
 }
 
 func newSearch(g *graph, transactions int) *search {
-	s := &search{graph: g, firstAux: int32(transactions)}
-	s.grow()
-	return s
-}
-
-// grow makes room for the vertices that have been added to the graph.
-func (s *search) grow() {
-	if len(s.removed) == int(s.vertices) {
-		return
+	n := 2 * g.vertices
+	return &search{
+		graph: g, firstAux: int32(transactions), removed: make([]bool, g.vertices),
+		index: make([]int32, n), low: make([]int32, n), inside: make([]int32, g.vertices),
 	}
-	n := 2 * s.vertices
-	s.removed, s.inside = make([]bool, s.vertices), make([]int32, s.vertices)
-	s.index, s.low = make([]int32, n), make([]int32, n)
-	s.reached, s.via = make([]int32, n), make([]hop, n)
 }
 
 // reset restores all vertices and the budget.
@@ -133,6 +124,9 @@ func (s *search) shortestCycle(c class, part []state) (shortest []edge) {
 // start to end, or nil if none is shorter than limit; 0 means no limit. Edges that leave an
 // auxiliary vertex have length 0.
 func (s *search) path(c class, start, end state, limit int) []edge {
+	if s.via == nil { // a graph without a cycle needs neither
+		s.reached, s.via = make([]int32, len(s.index)), make([]hop, len(s.index))
+	}
 	s.searches++
 	now, next := append(s.queue[0][:0], hop{from: none, to: start}), s.queue[1]
 	defer func() { s.queue = [2][]hop{now, next} }()

@@ -90,7 +90,8 @@ func Compare(t *testing.T, name string, count int, draw func(*rand.Rand) Case) {
 		}
 	}
 	if 5*min(all.legal, all.illegal) < count {
-		t.Fatalf("%d histories are legal and %d illegal; each needs a fifth", all.legal, all.illegal)
+		t.Fatalf("%d histories are legal and %d illegal; each needs a fifth",
+			all.legal, all.illegal)
 	}
 	t.Log(all.row(name))
 	for _, model := range slices.Sorted(maps.Keys(byModel)) {

@@ -29,6 +29,11 @@ func compareWithOracle(t *testing.T, name string, registers bool) {
 		if r.Strict.Verdict == checker.Unknown {
 			t.Fatalf("%s: %v\n%v", model, r.Strict.Doubts, s)
 		}
+		for _, a := range r.Strict.Anomalies {
+			if story := strings.Join(a.Story, "\n"); strings.Contains(story, "T0") {
+				t.Fatalf("%s: the explanation cites a transaction that it lacks:\n%s", model, story)
+			}
+		}
 		isLegal := s.isLegal(definitions[model])
 		return oracletest.Case{
 			Legal: isLegal, MayPass: !isLegal && s.mayPass(definitions[model]),
@@ -45,8 +50,8 @@ type described struct {
 func (d described) String() string { return string(d.model) + "\n" + d.sample.String() }
 
 // checkSummary judges the summary of a history without final reads. The history must satisfy the
-// models that the summary names, unless that says only that no anomaly was found and the history may
-// pass. It satisfies another model only if the summary includes that.
+// models that the summary names, unless that says only that no anomaly was found and the history
+// may pass. It satisfies another model only if the summary includes that.
 func checkSummary(t *testing.T, s *sample, summary string, other isolation.Model) {
 	if len(s.finals) > 0 {
 		return

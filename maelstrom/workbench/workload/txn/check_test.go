@@ -164,6 +164,25 @@ func TestSummaryAdmitsItsLimit(t *testing.T) {
 	}
 }
 
+func TestSummaryClaimsOnlyWhatIsProven(t *testing.T) {
+	const writes = `n0 load ok [["w",1,1]]
+		n0 load ok [["w",1,2]]`
+	const unordered = "Some writes are unordered, but no anomaly of "
+	for last, want := range map[string]string{
+		`ok [["r",1,2]]`: "The history satisfies strict-serializable, and nothing stronger",
+		`ok [["r",1,1]]`: unordered +
+			"strong-session-serializable was found; the stronger models are violated",
+		`info [["w",1,3]]` + "\n" + `n0 load ok [["w",1,4]]`: unordered +
+			"strict-serializable was found",
+	} {
+		r := benchtest.Read(t, strings.NewReader(file(writes+"\nn0 load "+last)),
+			withModel(isolation.Serializable, true, 4))
+		if r.Summary != want {
+			t.Errorf("after %s: %s", last, r.Summary)
+		}
+	}
+}
+
 func TestFindingCitesNoModelThatWasNotAskedFor(t *testing.T) {
 	for model, want := range map[isolation.Model]string{
 		isolation.ReadUncommitted: "under every model",

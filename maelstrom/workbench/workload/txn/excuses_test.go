@@ -118,8 +118,8 @@ func (s *sample) ancestors(model axioms) map[*transaction]set {
 	return all
 }
 
-// follows reports whether t has read from u, or a read shows that t has overwritten u. The writer of
-// a register's final value follows all that are known to have committed during the load.
+// follows reports whether t has read from u, or a read shows that t has overwritten u. The writer
+// of a register's final value follows all that are known to have committed during the load.
 func (s *sample) follows(t, u *transaction) bool {
 	for key := range s.keys {
 		if s.readsFrom(t, u, key) {
@@ -160,8 +160,9 @@ func (s *sample) hasCommitted(t *transaction) bool {
 
 // listPosition returns where a read shows the first append of t, or a position after all others.
 func (s *sample) listPosition(t *transaction, key int) int {
+	isOwn := func(value int) bool { return s.writer(value) == t }
 	for _, list := range s.readsOf(key) {
-		if i := slices.IndexFunc(list, func(value int) bool { return s.writer(value) == t }); i >= 0 {
+		if i := slices.IndexFunc(list, isOwn); i >= 0 {
 			return i
 		}
 	}
