@@ -69,12 +69,10 @@ func (a *analysis) classify() Classification {
 			found.IsProven = found.IsProven && a.proves(model.name)
 		}
 	}
-	if len(found.Strongest) > 0 {
-		return found
+	if len(found.Strongest) == 0 {
+		return a.classifyUncommitted(a.transactions)
 	}
-	weakest := a.classifyUncommitted(a.transactions)
-	weakest.IsExact = weakest.IsExact && found.IsExact
-	return weakest
+	return found
 }
 
 // classifyUncommitted classifies a history that is not valid under read-committed.

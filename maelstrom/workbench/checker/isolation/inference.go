@@ -32,18 +32,18 @@ type writeOrder struct {
 }
 
 // checkInferredOrders reports the cycles that rest on inferred orders of writes. Lists have none,
-// because an append that has a reader also has a known position.
-func (a *analysis) checkInferredOrders() {
+// because an append that has a reader also has a known position. searched is the number of edges
+// that the graph had in the last search for cycles.
+func (a *analysis) checkInferredOrders(searched int) {
 	if !a.registers || !a.forbids(longFork) {
 		return
 	}
-	known := len(a.graph.edges)
 	strongest := reason(0)
 	for _, m := range a.Models {
 		a.inferOrders(a.orderOf(m))
 		strongest = max(strongest, a.orderOf(m))
 	}
-	if len(a.graph.edges) == known {
+	if len(a.graph.edges) == searched {
 		return
 	}
 	before := a.found

@@ -117,6 +117,18 @@ T2 came before T1: it read the 1 of T3 in key 7, which is older than the 2 of T1
 		},
 	},
 	{
+		"a chain has a client's order and a read", sessionSerializable, sessionSnapshot,
+		"G2-item-process", `
+T1 came before T2: it read key 8, and the 1 that T2 wrote was not there yet
+T3 came before T4: the same client invoked T4 afterward
+T4 came before T1: T1 read the 1 in key 1 that T4 wrote
+T2 came before T1: it read the 1 of T3 in key 7, which is older than the 2 of T1`,
+		transactions{
+			client(1, w(7, 1)), client(1, w(1, 1)),
+			client(2, r(1, 1), r(8), w(7, 2)), client(3, r(7, 1), w(8, 1)),
+		},
+	},
+	{
 		"a value changes after both writes", "strong-snapshot-isolation", sessionSerializable,
 		"G-single-item-realtime", `
 T1 came before T2: it completed 4ms before T2 began
@@ -217,12 +229,29 @@ func inferenceNamed(name string) transactions {
 	panic(name)
 }
 
-func TestCycleIsNamedAfterWeakestOrder(t *testing.T) {
+// The order of a client and a final value offer shorter chains, which the explanation does not use.
+func TestCycleIsExplainedByWeakestOrder(t *testing.T) {
 	all := inferenceNamed("a write skew rests on a chain of reads")
+	want := steps(check(isolation.Serializable, all).Anomalies[0])
+	all[0] = client(1, w(7, 1), w(1, 1), w(9, 1))
+	all[2] = client(1, r(2, 1), r(8), w(7, 2), w(9, 2))
 	for _, model := range []isolation.Model{sessionSerializable, isolation.StrictSerializable} {
-		if got := check(model, all); got.Counts[isolation.WriteSkew] != 1 || len(got.Counts) != 1 {
-			t.Errorf("%s has %v", model, got.Counts)
+		got := isolation.Checker{Models: []isolation.Model{model}, Last: map[int]int{9: 2}}.Check(all)
+		if got.Counts[isolation.WriteSkew] != 1 || steps(got.Anomalies[0]) != want {
+			t.Errorf("%s has %+v", model, got)
 		}
+	}
+}
+
+// Both rw edges of the cycle rest on a chain that starts with the read of key 1.
+func TestPremiseIsShownOnce(t *testing.T) {
+	got := check(isolation.Serializable, transactions{
+		client(1, w(7, 1), w(8, 1), w(1, 1)), client(2, r(1, 1), w(2, 1)),
+		client(3, r(2, 1), w(7, 2), w(3, 1)), client(4, r(3, 1), r(8, 1)),
+		client(5, r(2, 1), w(8, 2), w(4, 1)), client(6, r(4, 1), r(7, 1)),
+	})
+	if explained := steps(got.Anomalies[0]); strings.Count(explained, "in key 1") != 1 {
+		t.Error(explained)
 	}
 }
 
@@ -249,6 +278,12 @@ func TestOrdersThatDoNotFollow(t *testing.T) {
 		}},
 		{"real time does not order such a write", isolation.StrictSerializable, transactions{
 			ended(history.Info, txn(0, 1, w(7, 1))), txn(2, 3, w(7, 2)), txn(4, 5, r(7, 1)),
+		}},
+		{"an old snapshot is serializable", isolation.Serializable, transactions{
+			client(1, r(7, 1)), client(2, w(7, 1), w(1, 1)), client(3, r(1, 1), w(7, 2)),
+		}},
+		{"a reader may miss a write that it depends on", "cursor-stability", transactions{
+			client(1, w(7, 1), w(1, 1)), client(2, r(7), w(7, 2)), client(3, r(1, 1), r(7, 2)),
 		}},
 		{"read-committed allows stale reads", "strong-read-committed", transactions{
 			by(1, txn(0, 1, w(7, 1))), by(1, txn(2, 3, w(7, 2))), by(1, txn(4, 5, r(7, 1))),
@@ -318,8 +353,55 @@ func TestVersionWithManySuccessors(t *testing.T) {
 	}
 	all[6].MicroOps = append(all[6].MicroOps, r(8))
 	got := check(isolation.Serializable, all)
-	const want = "which is older than the 6 of"
-	if len(got.Anomalies) != 1 || !strings.Contains(steps(got.Anomalies[0]), want) {
+	const want = `T1 came before T2: T2 read the 1 in key 1 that T1 wrote
+T3 came before T2: it read the 1 of T1 in key 7, which is older than the 6 of T2
+T2 came before T3: it read key 8, and the 1 that T3 wrote was not there yet`
+	if len(got.Anomalies) != 1 || steps(got.Anomalies[0]) != want {
 		t.Errorf("%+v", got)
+	}
+}
+
+// Many transactions update the write of one whose outcome is unknown, which Elle's graph lacks.
+func TestVersionWithManyUpdates(t *testing.T) {
+	all := transactions{ended(history.Info, client(1, w(7, 1)))}
+	for i := range 10 {
+		all = append(all, client(2+i, r(7, 1), w(7, 2+i)))
+	}
+	for _, likeElle := range []bool{false, true} {
+		c := isolation.Checker{Models: []isolation.Model{"prefix"}, LikeElle: likeElle}
+		if got := c.Check(all); got.Verdict == checker.Invalid {
+			t.Errorf("like Elle %v: %v", likeElle, got.Counts)
+		}
+	}
+}
+
+// The check of visibility finds a stale read behind a chain that is too long for the inference.
+func TestStaleReadBehindDistantChain(t *testing.T) {
+	got := check(isolation.Serializable, slices.Concat(
+		transactions{client(1, w(7, 1), w(1, 1))},
+		others(13_000, 7),
+		transactions{
+			client(2, r(1, 1), w(2, 1)), client(3, r(2, 1), w(7, 2), w(3, 1)),
+			client(4, r(3, 1), r(7, 1)),
+		},
+	))
+	if got.Verdict != checker.Invalid {
+		t.Error(got.Verdict)
+	}
+}
+
+// After its budget is spent, the check of visibility tries weaker views, which infer orders too.
+func TestInferredOrdersCountAfterLimitOfVisibility(t *testing.T) {
+	all := transactions{client(1, w(-1, 1)), client(1, w(100, 1))}
+	for key := 100; key < 3600; key++ {
+		all = append(all, client(1, null(-1), single(key, 1), w(key+1, 1)))
+	}
+	c := isolation.Checker{Models: []isolation.Model{"causal-cerone"}}
+	if got, class := c.CheckAndClassify(all); class.Strongest != nil {
+		t.Errorf("%s has the classification %+v", got.Verdict, class)
+	}
+	all = append(all, inferenceNamed("a write skew rests on a chain of reads")...)
+	if got := check(isolation.Serializable, all); got.Counts[isolation.WriteSkew] != 1 {
+		t.Errorf("%s: %v", got.Verdict, got.Counts)
 	}
 }

@@ -93,11 +93,12 @@ func (c Checker) analyze(transactions []Transaction) (a *analysis, ok bool) {
 // the anomalies that have been found under other names, so they need a history without any.
 func (a *analysis) judge() {
 	a.findCycles()
+	searched := len(a.graph.edges)
 	if !a.LikeElle && a.found.Verdict == checker.Valid {
 		a.checkVisibility()
 	}
 	if !a.LikeElle && a.found.Verdict != checker.Invalid {
-		a.checkInferredOrders()
+		a.checkInferredOrders(searched)
 		a.findLongForks()
 	}
 	if a.lacksWrites {
