@@ -375,15 +375,12 @@ func TestVersionWithManyUpdates(t *testing.T) {
 	}
 }
 
-// The check of visibility finds a stale read behind a chain that is too long for the inference.
-func TestStaleReadBehindDistantChain(t *testing.T) {
+// The check of visibility finds fractured reads of writes that are too distant for the inference.
+func TestFracturedReadsOfDistantWrites(t *testing.T) {
 	got := check(isolation.Serializable, slices.Concat(
-		transactions{client(1, w(7, 1), w(1, 1))},
+		transactions{client(1, w(7, 1), w(1, 1)), client(2, w(7, 2), w(2, 1))},
 		others(13_000, 7),
-		transactions{
-			client(2, r(1, 1), w(2, 1)), client(3, r(2, 1), w(7, 2), w(3, 1)),
-			client(4, r(3, 1), r(7, 1)),
-		},
+		transactions{client(3, r(1, 1), r(7, 2)), client(4, r(2, 1), r(7, 1))},
 	))
 	if got.Verdict != checker.Invalid {
 		t.Error(got.Verdict)
