@@ -236,7 +236,8 @@ func TestCycleIsExplainedByWeakestOrder(t *testing.T) {
 	all[0] = client(1, w(7, 1), w(1, 1), w(9, 1))
 	all[2] = client(1, r(2, 1), r(8), w(7, 2), w(9, 2))
 	for _, model := range []isolation.Model{sessionSerializable, isolation.StrictSerializable} {
-		got := isolation.Checker{Models: []isolation.Model{model}, Last: map[int]int{9: 2}}.Check(all)
+		c := isolation.Checker{Models: []isolation.Model{model}, Last: map[int]int{9: 2}}
+		got := c.Check(all)
 		if got.Counts[isolation.WriteSkew] != 1 || steps(got.Anomalies[0]) != want {
 			t.Errorf("%s has %+v", model, got)
 		}
