@@ -18,6 +18,12 @@ const (
 	process                     // the same client invoked T2 after T1
 	realtime                    // T1 completed before T2 was invoked
 	implied                     // a transaction that sees T1 read T2's version of a key of T1
+
+	// These two mark a ww or rw edge that rests on an inferred order of two writes.
+	chained   // a chain of dependencies leads from the earlier writer to the later
+	witnessed // one leads from the earlier writer to a reader of the later
+
+	inferred = chained | witnessed
 )
 
 // edge leads from a transaction to one that must follow it. An edge with several reasons depends on
@@ -27,6 +33,9 @@ type edge struct {
 	reason   reason
 	write    int32 // the write that proves the dependency, or none
 }
+
+// isAlong reports whether the edge needs no other reasons than the given ones.
+func (e edge) isAlong(reasons reason) bool { return e.reason&^reasons == 0 }
 
 // graph is the dependency graph. Its vertices are the transactions, followed by auxiliary vertices.
 // An edge to an auxiliary vertex stands for an edge to each transaction that is reachable from
@@ -43,8 +52,34 @@ func (g *graph) add(from, to int32, why reason, write int32) {
 	}
 }
 
-// sort orders the edges by source vertex and fills in first.
+// sort orders the edges by source vertex and fills in first. It leaves room for more edges.
 func (g *graph) sort() {
+	g.index()
+	next := slices.Clone(g.first)
+	sorted := make([]edge, len(g.edges), len(g.edges)+len(g.edges)/8)
+	for _, e := range g.edges {
+		sorted[next[e.from]] = e
+		next[e.from]++
+	}
+	g.edges = sorted
+}
+
+// merge is like sort for a graph that has grown since. It copies only the added edges.
+func (g *graph) merge() {
+	old := int(g.first[len(g.first)-1])
+	added := slices.Clone(g.edges[old:])
+	slices.SortStableFunc(added, func(x, y edge) int { return cmp.Compare(x.from, y.from) })
+	for i, e := range slices.Backward(added) {
+		for ; old > 0 && g.edges[old-1].from > e.from; old-- {
+			g.edges[old+i] = g.edges[old-1]
+		}
+		g.edges[old+i] = e
+	}
+	g.index()
+}
+
+// index fills in first.
+func (g *graph) index() {
 	g.first = make([]int32, g.vertices+1)
 	for _, e := range g.edges {
 		g.first[e.from+1]++
@@ -52,12 +87,49 @@ func (g *graph) sort() {
 	for v := range g.vertices {
 		g.first[v+1] += g.first[v]
 	}
-	next, sorted := slices.Clone(g.first), make([]edge, len(g.edges))
-	for _, e := range g.edges {
-		sorted[next[e.from]] = e
-		next[e.from]++
+}
+
+func (g *graph) edgesFrom(v int32) []edge { return g.edges[g.first[v]:g.first[v+1]] }
+
+// arrange gives each transaction a position after those on which it depends, by the edges with the
+// given reasons and by the extra ones. It otherwise keeps the order of the history. It returns
+// false if there is a cycle. This is Kahn's algorithm.
+func (g *graph) arrange(position []int32, along reason, extra map[int32][]edge) bool {
+	eachSuccessor := func(from int32, visit func(to int32)) {
+		for _, e := range g.edgesFrom(from) {
+			if e.isAlong(along) {
+				visit(e.to)
+			}
+		}
+		for _, e := range extra[from] {
+			visit(e.to)
+		}
 	}
-	g.edges = sorted
+	count := int32(len(position))
+	waiting := make([]int32, g.vertices) // by vertex, the number of edges from unplaced ones
+	for from := range g.vertices {
+		waiting[from]++ // until its turn comes
+		eachSuccessor(from, func(to int32) { waiting[to]++ })
+	}
+	placed, ready := int32(0), []int32(nil)
+	release := func(to int32) {
+		if waiting[to]--; waiting[to] == 0 {
+			ready = append(ready, to)
+		}
+	}
+	for turn := range g.vertices {
+		release((turn + count) % g.vertices) // auxiliary vertices first
+		for len(ready) > 0 {
+			from := ready[len(ready)-1]
+			ready = ready[:len(ready)-1]
+			if from < count {
+				position[from] = placed
+				placed++
+			}
+			eachSuccessor(from, release)
+		}
+	}
+	return placed == count
 }
 
 // writeTree is a segment tree of auxiliary vertices over a sequence of writes to one key, so that
@@ -121,6 +193,9 @@ func (a *analysis) addProcesses() {
 		t := a.transactions[n]
 		if before, any := last[t.Process]; any {
 			a.graph.add(before, n, process, none)
+			if !a.LikeElle && !a.transactions[before].Before(t.Op) {
+				a.hasOverlappingSession = true
+			}
 		}
 		if t.Outcome == history.OK {
 			last[t.Process] = n

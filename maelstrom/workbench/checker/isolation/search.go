@@ -38,8 +38,7 @@ func newSearch(g *graph, transactions int) *search {
 	n := 2 * g.vertices
 	return &search{
 		graph: g, firstAux: int32(transactions), removed: make([]bool, g.vertices),
-		index: make([]int32, n), low: make([]int32, n),
-		inside: make([]int32, g.vertices), reached: make([]int32, n), via: make([]hop, n),
+		index: make([]int32, n), low: make([]int32, n), inside: make([]int32, g.vertices),
 	}
 }
 
@@ -55,7 +54,7 @@ func (s *search) step(c class, from state, e edge) (to state, ok bool) {
 	if e.reason&rw != 0 {
 		now = 1
 	}
-	ok = e.reason&^c.along == 0 && !s.removed[e.to]
+	ok = e.isAlong(c.along) && !s.removed[e.to]
 	switch {
 	case e.from >= s.firstAux:
 		now = before // the edge continues the one that led to the auxiliary vertex
@@ -125,6 +124,9 @@ func (s *search) shortestCycle(c class, part []state) (shortest []edge) {
 // start to end, or nil if none is shorter than limit; 0 means no limit. Edges that leave an
 // auxiliary vertex have length 0.
 func (s *search) path(c class, start, end state, limit int) []edge {
+	if s.via == nil { // a graph without a cycle needs neither
+		s.reached, s.via = make([]int32, len(s.index)), make([]hop, len(s.index))
+	}
 	s.searches++
 	now, next := append(s.queue[0][:0], hop{from: none, to: start}), s.queue[1]
 	defer func() { s.queue = [2][]hop{now, next} }()
