@@ -51,13 +51,13 @@ func TestOwnNodeIsNeverInvalid(t *testing.T) {
 func TestOwnNodeKeepsMaxOutage(t *testing.T) {
 	first := testseed.Get(t)
 	for i := range max(short.Runs(*outagePlans), 1) {
-		for rate, seconds := range map[int]int{1: 150, 30: 12} { // a cas must succeed once
+		for rate, seconds := range map[int]int{1: 300, 30: 12} {
 			seed := first + i
 			t.Run(fmt.Sprintf("seed %d rate %d", seed, rate), func(t *testing.T) {
 				t.Parallel()
 				d := newDraws(seed)
-				d.nodes, d.seconds = oneOf(d, 3, 5), seconds/2
-				// The faults end, so that every plan allows some requests.
+				d.nodes, d.seconds = oneOf(d, 3, 5), min(seconds/2, 60)
+				// A valid test needs a cas that matches, so many requests follow the last fault.
 				plan := strings.ReplaceAll(d.planOf(d.partitionOrKill),
 					" end ", fmt.Sprintf(" %ds ", d.seconds))
 				r, text := playPlan(t, plan, fmt.Sprintf("--max-outage 3s --latency 10 --seed %d "+
