@@ -21,13 +21,13 @@ func (m *Facts) settleTime() time.Duration { return settleLatencies*m.Latency + 
 // Outages measures the failovers: how long writes stopped after a fault isolated the leader. Only
 // results.json has these times. The output shows an [Outage], which needs no known leader.
 //
-// A failover starts with a fault that leaves the leader without two-way links to a majority. It ends
-// with the next served write or cas on the majority's side, that is, at a node with a two-way link
-// to a node that has a majority. An operation that was in flight at the fault ends the failover only
-// if it completes at least four mean latencies plus 20 ms later. An earlier one may have been
-// committed by the old leader. For nodes without status, that time is at least an election timeout.
-// A failover does not include the time in which further faults leave no majority, because no cluster
-// could serve a write then.
+// A failover starts with a fault that leaves the leader without two-way links to a majority. It
+// ends with the next served write or cas on the majority's side, that is, at a node with a two-way
+// link to a node that has a majority. An operation that was in flight at the fault ends the
+// failover only if it completes at least four mean latencies plus 20 ms later. An earlier one may
+// have been committed by the old leader. For nodes without status, that time is at least an
+// election timeout. A failover does not include the time in which further faults leave no majority,
+// because no cluster could serve a write then.
 //
 // On a busy machine a fault may start after the load has ended. It stops no write, and is left out.
 type Outages struct {

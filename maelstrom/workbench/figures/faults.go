@@ -38,11 +38,10 @@ type Faults struct {
 	// majority at some time before they ended. OtherErrors counts the rest of the unserved ones.
 	WithoutMajority int          `json:"without_majority"`
 	OtherErrors     []ErrorCount `json:"other_errors,omitempty"`
-	// Unresumed counts the tests in which writes stopped and did not resume, and MajorityLost those
-	// of them that had no majority left. StoppedAt is when writes stopped; it is 0 in a sum.
-	Unresumed    int           `json:"unresumed,omitempty"`
-	MajorityLost int           `json:"majority_lost,omitempty"`
-	StoppedAt    time.Duration `json:"stopped_at_ns,omitempty"`
+	// NoMajority is for how much of the load no node had a majority.
+	NoMajority time.Duration `json:"no_majority_ns,omitempty"`
+	// Stops is zero if the load ended with served writes.
+	Stops Stops `json:"stops,omitzero"`
 }
 
 // CountFaults counts the faults that took effect. f is the result of Measure. routed reports that
@@ -54,12 +53,8 @@ func (m *Facts) CountFaults(requested []string, f Figures, routed bool) Faults {
 		Allowed: f.Servable, AllowedServed: f.ServableServed,
 	}
 	m.countRequests(&c)
-	if at, found := m.findLastingStop(); found {
-		c.Unresumed, c.StoppedAt = 1, at
-		if m.Servability.losesMajorityForGood(Span{at, m.End}) {
-			c.MajorityLost = 1
-		}
-	}
+	c.NoMajority = m.End - m.Servability.withMajority(Span{0, m.End})
+	c.Stops = m.findStop()
 	for _, name := range requested {
 		c.Effective[name] = 0
 	}
@@ -110,9 +105,8 @@ func (f *Faults) Add(other Faults) {
 	f.Allowed, f.AllowedServed = f.Allowed+other.Allowed, f.AllowedServed+other.AllowedServed
 	f.WithoutMajority += other.WithoutMajority
 	f.OtherErrors = mergeByCode(slices.Concat(f.OtherErrors, other.OtherErrors))
-	f.Unresumed += other.Unresumed
-	f.MajorityLost += other.MajorityLost
-	f.StoppedAt = 0
+	f.NoMajority += other.NoMajority
+	f.Stops = f.Stops.plus(other.Stops)
 }
 
 // maxGuesses is how many guesses a result spells out.
@@ -134,28 +128,7 @@ func (f Faults) GuessNotes() []string {
 }
 
 // Notes says what a valid test withstood, and whether its writes stopped for good.
-func (f Faults) Notes() []string { return append(f.effectNotes(), f.stopNotes()...) }
-
-func (f Faults) stopNotes() (notes []string) {
-	for _, stop := range []struct {
-		tests int
-		end   string
-	}{
-		{f.Unresumed - f.MajorityLost, " and did not resume."},
-		{f.MajorityLost, " and could not resume: the load ended without a majority."},
-	} {
-		switch {
-		case stop.tests == 0:
-		case f.StoppedAt > 0:
-			at := fmt.Sprintf("%.1f s", f.StoppedAt.Seconds())
-			notes = append(notes, "Writes stopped at "+at+stop.end)
-		default:
-			tests := printable.Count(stop.tests, "test", "tests")
-			notes = append(notes, "In "+tests+", writes stopped"+stop.end)
-		}
-	}
-	return notes
-}
+func (f Faults) Notes() []string { return append(f.effectNotes(), f.Stops.notes()...) }
 
 // effectNotes returns a line with the faults that took effect, or nil if none was requested.
 func (f Faults) effectNotes() []string {
@@ -189,7 +162,7 @@ func (f Faults) effectNotes() []string {
 	if !f.Uncounted {
 		text += " and " + printable.Count(f.Dropped, "dropped message", "dropped messages")
 	}
-	if f.Unresumed > 0 {
+	if f.Stops != (Stops{}) {
 		text = "Tested with " + text + "."
 	} else {
 		text = "Withstood " + text + "."

@@ -25,9 +25,11 @@ func TestFaultsOfSeveralTestsAddUp(t *testing.T) {
 }
 
 func TestNoFaultIsWithstoodUnlessWritesResume(t *testing.T) {
-	f := Faults{Effective: map[string]int{"kill": 1}, Uncounted: true, Unresumed: 1, StoppedAt: sec}
+	f := Faults{
+		Effective: map[string]int{"kill": 1}, Uncounted: true, Stops: Stops{Failing: 1, At: sec},
+	}
 	const one = "Tested with 1 fault (kill). " +
-		"Writes stopped at 1.0 s and did not resume."
+		"At 1.0 s, writes stopped and did not resume."
 	if got := strings.Join(f.Notes(), " "); got != one {
 		t.Error(got)
 	}

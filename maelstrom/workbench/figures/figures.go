@@ -49,6 +49,8 @@ type Figures struct {
 	LatencyDirect map[string]Quantiles `json:"latency_direct_ms"`
 	// LongestOutage is the one time for an outage that a result shows, and that --max-outage limits.
 	LongestOutage Outage `json:"longest_outage"`
+	// GapWithMajority is like the length of that outage, but also counts the time without a request.
+	GapWithMajority time.Duration `json:"gap_with_majority_ns"`
 	// NewLeaders counts the leaders that the nodes have elected after the first, as far as their
 	// status replies or their messages show them.
 	NewLeaders int `json:"new_leaders"`
@@ -192,6 +194,7 @@ func (m *Facts) Measure() Figures {
 	f.ServedShare = Share(float64(f.Operations.Served), total)
 	f.ServableShare = Share(float64(f.ServableServed), f.Servable)
 	f.LongestOutage = m.LongestOutage()
+	f.GapWithMajority = m.longestGapWithMajority()
 	f.NewLeaders = max(len(m.Leaders)-1, 0)
 	f.Outages = m.measureOutages(mutations)
 	f.Kills = countKills(m.Phases)

@@ -10,11 +10,11 @@ import (
 
 // Outage is a period in which a connected majority served no write. It needs no known leader.
 //
-// Length counts the part of the period in which a write was waiting at a connected node. So it omits
-// the time without a majority or without a request, severe faults, and pauses of the bench. An error
-// counts as silence does: the write waits until its client would have timed out, or until the next
-// write starts. If that write is served, the nodes may have recovered at once, so the wait ends
-// with the error.
+// Length counts the part of the period in which a write was waiting at a connected node. So it
+// omits the time without a majority or without a request, severe faults, and pauses of the bench.
+// An error counts as silence does: the write waits until its client would have timed out, or until
+// the next write starts. If that write is served, the nodes may have recovered at once, so the wait
+// ends with the error.
 type Outage struct {
 	From   time.Duration `json:"from_ns"`
 	To     time.Duration `json:"to_ns"`
@@ -103,7 +103,7 @@ func (m *Facts) writes() (all []*history.Op) {
 		if !o.IsWrite() || IsEndedByBench(o) || (isMismatch && isFailing) {
 			continue
 		}
-		if !s.wasInMinority(o) {
+		if s.endsOutage(o) || s.failedWithMajority(o) {
 			isFailing = !o.Served()
 		}
 		all = append(all, o)
@@ -119,9 +119,10 @@ func (s *servability) endsOutage(o *history.Op) bool {
 	return !s.isInMinority(o.Node, o.Invoked.Time) || !s.isInMinority(o.Node, o.Returned.Time)
 }
 
-// wasInMinority reports whether the node of an operation was in a minority at its start or its end.
-func (s *servability) wasInMinority(o *history.Op) bool {
-	return s.isInMinority(o.Node, o.Invoked.Time) || s.isInMinority(o.Node, o.Returned.Time)
+// failedWithMajority reports whether a request was not served, although its node was running and
+// connected throughout.
+func (s *servability) failedWithMajority(o *history.Op) bool {
+	return !o.Served() && s.connectedUntil(o.Node, o.Invoked.Time) > o.Returned.Time
 }
 
 // FailedIn returns the writes that were waiting during an outage, and were not served.
@@ -145,29 +146,19 @@ func (m *Facts) FaultBefore(outage Outage) (_ faults.Phase, found bool) {
 	return faults.Phase{}, false
 }
 
-// findLastingStop reports whether writes stopped and did not resume, and returns when they stopped.
-// Unlike an outage, that may be for lack of a majority. A last write may also fail by chance, so the
-// failures must follow the start of a fault, or go on for longer than an election may take.
-func (m *Facts) findLastingStop() (at time.Duration, found bool) {
+// longestGapWithMajority returns the longest time with a majority between two writes that end an
+// outage, whether or not a write was waiting. It skips the gaps that a severe fault or a pause of
+// the bench can explain.
+func (m *Facts) longestGapWithMajority() (longest time.Duration) {
 	s := m.Servability
-	writes := m.writes()
-	invoked, returned := time.Duration(-1), time.Duration(-1) // of the last served write
-	for _, o := range writes {
-		if s.endsOutage(o) {
-			invoked = o.Invoked.Time
-			returned = max(returned, o.Returned.Time)
+	_, ends := m.findWaits()
+	excuses := slices.Concat(s.severe, m.Stood)
+	var gap Span
+	for _, end := range ends {
+		gap = Span{gap.To, min(end, m.End)}
+		if !slices.ContainsFunc(excuses, gap.overlaps) {
+			longest = max(longest, s.withMajority(gap))
 		}
 	}
-	failed := slices.DeleteFunc(writes, func(o *history.Op) bool {
-		return o.Invoked.Time <= invoked || o.Returned.Time <= returned || s.wasInMinority(o)
-	})
-	if len(failed) == 0 {
-		return 0, false
-	}
-	first, last := failed[0], failed[len(failed)-1]
-	startsMeanwhile := func(p faults.Phase) bool {
-		return p.StartsFault() && invoked < p.At && p.At <= last.Returned.Time
-	}
-	goOn := last.Invoked.Time-first.Invoked.Time >= s.election
-	return first.Invoked.Time, goOn || slices.ContainsFunc(m.Phases, startsMeanwhile)
+	return longest
 }

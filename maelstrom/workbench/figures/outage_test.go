@@ -115,6 +115,10 @@ func TestServedAndUnservedAddUp(t *testing.T) {
 	const cutOff = "1 went to a node without a majority"
 	for _, c := range []struct{ failures, want string }{
 		{"n1 crash 40 40", ""},
+		{
+			"n1 crash 40 40, n0 error 2000 2000", "Served 1 of 3 requests. Of the other 2, " +
+				cutOff + ", and 1 ended in a planned crash of the client.",
+		},
 		{"n0 error 2000 2000", "Served 1 of 2 requests. The other " + cutOff + "."},
 		{"n0 timeout 500 1500", "Served 1 of 2 requests. The other " + cutOff + "."},
 		{"n1 timeout 2000 3000", "Served 1 of 2 requests. The other 1 timed out."},
@@ -124,7 +128,7 @@ func TestServedAndUnservedAddUp(t *testing.T) {
 				", 2 timed out, and 1 failed otherwise.",
 		},
 	} {
-		counts := Faults{Served: 1}
+		counts := Faults{Served: 1, Requests: 2 + strings.Count(c.failures, ",")}
 		loadOf(t, "n1 mismatch 0 10, "+c.failures, down(sec, "n0")).countRequests(&counts)
 		if got := strings.Join(counts.ServedNotes(Unserved{}), " "); got != c.want {
 			t.Errorf("%s: %s", c.failures, got)
@@ -136,19 +140,39 @@ func TestServedAndUnservedAddUp(t *testing.T) {
 	}
 }
 
-func TestWritesMayFailByChanceWithoutAStop(t *testing.T) {
+func TestFindStop(t *testing.T) {
 	t.Parallel()
-	for script, want := range map[string]bool{
-		"n1 error 900 910":                                      false,
-		"n1 error 900 910, n2 error 950 960":                    false,
-		"n1 error 900 910, n2 error 1500 1510":                  true,
-		"n0 error 900 910, n0 error 1500 1510":                  false, // the majority may well serve
-		"n1 error 900 910, n2 error 1500 1510, n1 ok 1600 1610": false,
-		"n2 ok 800 1700, n1 error 900 910, n2 error 1500 1510":  false,
+	const twice = "n1 error 900 910, n2 error 1500 1510"
+	early, late := []faults.Phase{down(0, "n0")}, []faults.Phase{down(800*milli, "n0")}
+	all := down(800*milli, threeNodes...)
+	failing := Stops{Failing: 1, At: 900 * milli}
+	untried, lost := Stops{Untried: 1, At: 800 * milli}, Stops{MajorityLost: 1, At: 800 * milli}
+	for name, c := range map[string]struct {
+		script string
+		phases []faults.Phase
+		want   Stops
+	}{
+		"by chance":             {"n1 error 900 910, n2 error 950 960", early, Stops{}},
+		"for long":              {twice, early, failing},
+		"after a fault":         {"n1 error 900 910", late, failing},
+		"only at a minority":    {"n0 error 900 910, n0 error 1500 1510", early, Stops{}},
+		"a later write":         {twice + ", n1 ok 1600 1610", late, Stops{}},
+		"a later reply":         {"n2 ok 700 1700, " + twice, late, Stops{}},
+		"a reply of the moment": {"n2 ok 790 810", late, untried},
+		"a later mismatch":      {twice + ", n1 mismatch 1600 1610", late, failing},
+		"clients at a minority": {"n0 timeout 900 1900", late, untried},
+		"as the load ends":      {"n1 ok 9800 9810", []faults.Phase{down(9900*milli, "n0")}, Stops{}},
+		"no majority":           {twice, []faults.Phase{all}, lost},
+		"none after a restart":  {twice, []faults.Phase{all, healed(2 * sec)}, untried},
+		"a mismatch after it": {
+			twice + ", n1 mismatch 3000 3010", []faults.Phase{all, healed(2 * sec)}, Stops{},
+		},
 	} {
-		f := loadOf(t, "n1 ok 500 510, "+script, down(0, "n0"))
-		if at, got := f.findLastingStop(); got != want || (got && at != 900*milli) {
-			t.Errorf("%s: %v at %v", script, got, at)
+		if got := loadOf(t, "n1 ok 500 510, "+c.script, c.phases...).findStop(); got != c.want {
+			t.Errorf("%s: %+v", name, got)
 		}
+	}
+	if got := loadOf(t, "n1 read 0 10", late...).findStop(); got != (Stops{}) {
+		t.Errorf("a load without writes: %+v", got)
 	}
 }

@@ -17,10 +17,10 @@ func (m *Facts) countRequests(c *Faults) {
 	for _, o := range m.Ops {
 		switch {
 		case IsEndedByBench(o), o.Served():
-		case m.Servability.connectedUntil(o.Node, o.Invoked.Time) <= o.Returned.Time:
-			c.WithoutMajority++
-		default:
+		case m.Servability.failedWithMajority(o):
 			others = append(others, o)
+		default:
+			c.WithoutMajority++
 		}
 	}
 	c.OtherErrors = CountUnserved(others).Errors
@@ -45,16 +45,17 @@ func (f Faults) unserved() int {
 }
 
 // ServedNotes says how many requests of the load were served, and what became of the others. Each
-// counts in one of its numbers. all covers the other phases too. ServedNotes returns nil if there is
-// neither a fault nor a request that was not served.
+// counts in one of its numbers. all covers the other phases too. ServedNotes returns nil if there
+// is neither a fault nor a request that was not served.
 func (f Faults) ServedNotes(all Unserved) (notes []string) {
 	unserved := f.unserved()
 	switch {
-	case unserved > 0:
-		notes = append(notes, fmt.Sprintf("Served %d of %d requests. %s.",
-			f.Served, f.Served+unserved, f.describeUnserved()))
-	case len(f.Effective) > 0:
+	case unserved == 0 && len(f.Effective) == 0:
+	case f.Served == f.Requests:
 		notes = append(notes, fmt.Sprintf("Served all %d requests.", f.Served))
+	default:
+		notes = append(notes, fmt.Sprintf("Served %d of %d requests. %s.",
+			f.Served, f.Requests, f.describeUnserved()))
 	}
 	if more := all.Count - unserved; more > 0 {
 		notes = append(notes, fmt.Sprintf("Outside the load, %s not served.",
@@ -70,7 +71,11 @@ type fate struct {
 }
 
 func (f Faults) describeUnserved() string {
-	fates := []fate{{f.WithoutMajority, f.withoutMajority()}}
+	others := f.Requests - f.Served
+	fates := []fate{
+		{f.WithoutMajority, f.withoutMajority()},
+		{others - f.unserved(), "ended in a planned crash of the client"},
+	}
 	if len(f.OtherErrors) > 0 {
 		first := f.OtherErrors[0]
 		rest := f.unserved() - f.WithoutMajority - first.Count
@@ -88,7 +93,7 @@ func (f Faults) describeUnserved() string {
 	}
 	// The text of an error has a comma, so the last part needs one too.
 	return fmt.Sprintf("Of the other %d, %s, and %s",
-		f.unserved(), strings.Join(parts[:last], ", "), parts[last])
+		others, strings.Join(parts[:last], ", "), parts[last])
 }
 
 func (f Faults) withoutMajority() string {

@@ -13,7 +13,7 @@ import (
 // longest outage, the requests that were not served, and null lists.
 func (r Result) Remarks() []string {
 	remarks := slices.Concat(r.Faults.Notes(), r.Faults.GuessNotes(), r.outageNotes(),
-		r.LastCut.Notes(), r.stalenessNotes(), r.servedNotes())
+		r.gapNotes(), r.LastCut.Notes(), r.stalenessNotes(), r.servedNotes())
 	if r.LacksFinalReads {
 		remarks = append(remarks,
 			"Not checked: whether every node kept every write. Add --final-reads.")
@@ -59,11 +59,14 @@ func (r Result) outageNotes() []string {
 func (r Result) describeOutage() string {
 	f := r.Figures
 	longest := f.LongestOutage
-	stopped := fmt.Sprintf("Writes stopped for up to %.0f ms at the majority", longest.MS())
+	stopped := fmt.Sprintf("Writes stopped for up to %.0f ms", longest.MS())
+	if r.Faults.NoMajority > 0 {
+		stopped += " while a majority was connected"
+	}
 	lostLeader := f.NewLeaders > 0 || (r.hasLeader() && f.Outages.LeaderLost > 0)
 	switch {
 	case longest.Length == 0 && r.MaxOutage > 0:
-		return "No write waited at a connected majority, so --max-outage had nothing to check."
+		return "No write was sent to a connected majority, so --max-outage had nothing to check."
 	case longest.Length == 0:
 		return ""
 	case r.MaxOutage > 0:
@@ -72,4 +75,15 @@ func (r Result) describeOutage() string {
 		return stopped + "."
 	}
 	return ""
+}
+
+// gapNotes returns a sentence if a lack of requests may have hidden an outage beyond the limit.
+func (r Result) gapNotes() []string {
+	f := r.Figures
+	isWithin := 0 < f.LongestOutage.Length && f.LongestOutage.Length < r.MaxOutage
+	if !isWithin || f.GapWithMajority < r.MaxOutage {
+		return nil
+	}
+	return []string{fmt.Sprintf("Not checked: %.1f s without a served write, in which too few "+
+		"writes were sent. Raise --rate or --concurrency.", f.GapWithMajority.Seconds())}
 }

@@ -87,6 +87,9 @@ func basisLine(r Result) string {
 	}
 	text := fmt.Sprintf("Verdict based on: %s, %s", history,
 		printable.Count(r.ViolationCount, "protocol violation", "protocol violations"))
+	if r.MaxOutage > 0 && r.Figures.LongestOutage.Length >= r.MaxOutage {
+		text += ", an outage beyond the limit"
+	}
 	if r.Raft != nil && r.Raft.Counts {
 		checked, broken := r.Raft.tally()
 		text += fmt.Sprintf(", %d of %d Raft rules broken", broken, checked)

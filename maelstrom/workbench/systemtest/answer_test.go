@@ -20,7 +20,7 @@ func TestOutputTellsFaultsAndEndsWithTheAnswer(t *testing.T) {
 	r, text, err := run(t, "none", o)
 	want := regexp.MustCompile(`(?s) s  cut n\d \(the leader\) off.* s  healed` +
 		`.*\nResult: VALID\n  Withstood 1 fault \(leader-cut\) and \d+ dropped messages\.` +
-		`\n  [^\n]*Writes stopped for up to \d+ ms at the majority\.` +
+		`\n  [^\n]*Writes stopped for up to \d+ ms\.` +
 		`\n  Served \d+ of \d+ requests\. [^\n]*` +
 		`\nReport: \S+\nRepeat: bin/maelraft test [^\n]*--seed 7[^\n]*\nEverything`)
 	if err != nil || !want.MatchString(text) {

@@ -51,7 +51,8 @@ var (
 )
 
 func outageOptions(t *testing.T, plan string, limit float64) Request {
-	return planOptions(t, 8, plan).With(Flags{MaxOutage: limit, Rate: 30, WatchLeader: "off"})
+	own := Flags{MaxOutage: limit, Rate: 30, Latency: 2, WatchLeader: "off"}
+	return planOptions(t, 8, plan).With(own)
 }
 
 func TestMaxOutage(t *testing.T) {
@@ -69,13 +70,17 @@ func TestMaxOutage(t *testing.T) {
 		"silence":       {silent, "2s 6s partition n0", 3, checker.Invalid, "served no write for"},
 		"a failover":    {takingOver, forGood, 0.1, checker.Valid, "Withstood 1 fault"},
 		"a short cut":   {givingUp, "2s 4s partition n0", 3, checker.Valid, "--max-outage is 3s."},
-		"no limit":      {givingUp, forGood, 0, checker.Valid, "at 2.0 s and did not resume."},
+		"no limit":      {givingUp, forGood, 0, checker.Valid, "At 2.0 s, writes stopped and did not"},
 		"a late fault":  {givingUp, "7.7s end kill n0", 3, checker.Valid, "did not resume"},
 		"a severe loss": {givingUp, "2s 7s loss 100%", 1, checker.Valid, "Withstood"},
 		"no majority": {
 			givingUp, "2s 7s partition n0 | n1 | n2 | n3 | n4", 1, checker.Valid, "without a majority",
 		},
-		"none for good": {givingUp, "2s end kill all", 1, checker.Valid, "could not resume"},
+		"none for good": {givingUp, "2s end kill all", 1, checker.Valid, "ended without a majority"},
+		"clients that wait": {
+			takingOver, "2s 2.5s kill all", 3, checker.Valid, "too few writes were sent",
+		},
+		"a limit beyond the load": {takingOver, forGood, 500, checker.Valid, "is 8m20s"},
 		"none at all": {
 			takingOver, "0s end partition n0 | n1 | n2 | n3 | n4", 1, checker.Valid, "nothing to check",
 		},
@@ -92,6 +97,9 @@ func TestMaxOutage(t *testing.T) {
 			wantInAnswer(t, text, c.says)
 			if strings.Contains(text, "not resume") && strings.Contains(text, "Withstood") {
 				t.Error("the nodes have withstood the fault")
+			}
+			if strings.Contains(text, "longer than the load") != (c.limit > 8) {
+				t.Error("the warning does not fit the limit")
 			}
 			if got := checkPath(t, r.Store).Verdict; got != c.want {
 				t.Errorf("maelraft check says %s", got)

@@ -158,7 +158,6 @@ func TestFiguresOfAllTests(t *testing.T) {
 Figures of 3 tests with 30 operations
   protocol violations  3
   served               least 10.00 %
-  served of servable   median 50.00 %, least 25.00 %
   timed out            6 (3 at nodes that were paused or killed)
   unknown outcomes     0.50 per node cut off from the leader
   longest outage       median 2000 ms, most 3000 ms

@@ -133,10 +133,6 @@ func (f Figures) write(b *strings.Builder) {
 		printable.Count(f.Operations, "operation", "operations"))
 	row("protocol violations", "%d", f.Violations)
 	row("served", "least %.2f %%", 100*f.ServedShare.Least)
-	if f.ServableShare.Count > 0 {
-		row("served of servable", "median %.2f %%, least %.2f %%",
-			100*f.ServableShare.Median, 100*f.ServableShare.Least)
-	}
 	row("timed out", "%d (%d at nodes that were paused or killed)", f.Unanswered, f.UnansweredHalted)
 	if f.NodesCutOff > 0 {
 		row("unknown outcomes", "%.2f per node cut off from the leader",

@@ -91,6 +91,10 @@ func (o Request) warnings() (all []string) {
 				"give its full path, %s", dir, arg, full))
 		}
 	}
+	if o.MaxOutage > o.TimeLimit {
+		all = append(all, fmt.Sprintf("WARN --max-outage is %v, which is longer than the load",
+			seconds(o.MaxOutage)))
+	}
 	return all
 }
 

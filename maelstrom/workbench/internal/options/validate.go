@@ -188,7 +188,7 @@ func (o Request) validateMaxOutage() error {
 	switch {
 	case o.MaxOutage == 0:
 	case !within(o.MaxOutage, 0.001, maxSeconds):
-		return fmt.Errorf("--max-outage must be between 0.001 and %d seconds, not %v",
+		return fmt.Errorf("--max-outage must be 0, or between 0.001 and %d seconds, not %v",
 			maxSeconds, o.MaxOutage)
 	case o.Scenario != "":
 		return errors.New("--max-outage cannot be combined with --scenario, which stops the " +

@@ -35,6 +35,7 @@ func (s score) answer() report.Answer {
 		r.Faults, r.LastCut = sum.Faults, sum.LastCut
 		r.Unserved, r.NullLists = sum.Unserved, sum.NullLists
 		r.Figures.NewLeaders = sum.Figures.NewLeaders
+		r.Figures.GapWithMajority = sum.Figures.GapWithMajority
 		r.Figures.LongestOutage = sum.Figures.LongestOutage
 	}
 	a, missed := r.Answer(), s.missedTargets()
@@ -193,6 +194,7 @@ func addRemarks(sum *report.Result, r store.Result) {
 	sum.LacksFinalReads = sum.LacksFinalReads || r.LacksFinalReads
 	sum.LastCut = cmp.Or(r.LastCut, sum.LastCut)
 	sum.MaxOutage = r.MaxOutage
+	sum.Figures.GapWithMajority = max(sum.Figures.GapWithMajority, r.Figures.GapWithMajority)
 	sum.Figures.NewLeaders += r.Figures.NewLeaders
 	if longest := r.Figures.LongestOutage; longest.Length > sum.Figures.LongestOutage.Length {
 		sum.Figures.LongestOutage = longest

@@ -111,7 +111,8 @@ type Output struct {
 	AsMaelstrom bool
 	// Header opens the output and the report. A terminal gets BriefHeader.
 	Header, BriefHeader Header
-	// Warnings describes suspect arguments for the nodes, which may name the store once it exists.
+	// Warnings describes suspect flags, and suspect arguments for the nodes. Those may name the
+	// store once it exists.
 	Warnings func() []string
 	// Options returns the user's flags for results.json, with the election timeout that was in
 	// effect.
