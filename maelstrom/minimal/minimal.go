@@ -519,7 +519,8 @@ func (n *node) load() (saved record, err error) {
 			saved.Entries = append(saved.Entries[:e.Index-1], e)
 		}
 	}
-	return saved, n.journal.Truncate(int64(len(text)))
+	// A kill may also have come between a write and its sync.
+	return saved, errors.Join(n.journal.Truncate(int64(len(text))), n.journal.Sync())
 }
 
 // openJournal opens or creates a node's file. It syncs the directory, so that a new file survives

@@ -49,7 +49,8 @@ type Phase struct {
 	// Ends reports that the phase began because a fault ended. Kind then names the remaining
 	// faults.
 	Ends bool
-	// Severe is network.Weather.IsSevere. The links that Grudge leaves may then be of no use.
+	// Severe is network.Weather.IsSevere, or a slow disk. The links that Grudge leaves may then be
+	// of no use.
 	Severe bool
 
 	// uncounted is set for a partition that cuts no link, and for a pause that reaches one more
@@ -82,6 +83,8 @@ type Nemesis struct {
 	// Killed, if not nil, is called at each kill, as soon as no request can reach the nodes. It
 	// must not block.
 	Killed func()
+	// Disks must be set if a fault acts on the nodes' disks.
+	Disks disks
 	// Test, if not nil, is the context for restarting nodes. It outlives the context of Run if the
 	// nodes are needed afterward, because canceling an init would make the node reply to a closed
 	// client.
@@ -185,8 +188,8 @@ func (n *Nemesis) start(e *episode, leader string) {
 	}
 	running := members.Without(e.Killed, n.down())
 	n.active = append(n.active, e)
-	if len(running) > 0 {
-		n.kill(running)
+	if len(e.Killed) > 0 {
+		n.kill(e, running)
 		n.mu.Unlock()
 		n.awaitExits(running, time.After(exitGrace))
 		n.mu.Lock()
@@ -238,6 +241,7 @@ func (n *Nemesis) started(id string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.starting = without(n.starting, id)
+	n.slowDisks()
 	for _, e := range n.active {
 		if !slices.Contains(e.Paused, id) || n.Recorder.Now() >= n.Limit {
 			continue
@@ -288,16 +292,18 @@ func (n *Nemesis) down() []string { return n.victims(func(e *episode) []string {
 // hit lists the nodes that an active fault has killed, paused or slowed down.
 func (n *Nemesis) hit(e *episode) []string {
 	deferred := func(id string) bool { return !slices.Contains(n.paused, id) }
-	return slices.Concat(e.Killed, slices.DeleteFunc(slices.Clone(e.Paused), deferred), e.Slow)
+	paused := slices.DeleteFunc(slices.Clone(e.Paused), deferred)
+	return slices.Concat(e.Killed, paused, e.Slow, e.slowDisk)
 }
 
 // change applies the active faults to the network and records a new phase. hit lists the nodes of
 // the fault that starts or stops. leader is set only when a fault starts.
 func (n *Nemesis) change(event string, e *episode, hit []string, leader string) {
 	w := n.weather()
+	hasSlowDisk := n.slowDisks()
 	p := Phase{
 		Leader: leader, Nodes: n.victims(n.hit), Down: n.down(), Paused: n.paused,
-		Ends: strings.HasPrefix(event, "stop-"), Severe: w.IsSevere(),
+		Ends: strings.HasPrefix(event, "stop-"), Severe: w.IsSevere() || hasSlowDisk,
 	}
 	p.event = n.describe(e, p.Ends, hit, leader)
 	isFirst := !e.recorded

@@ -40,8 +40,10 @@ func (n *Nemesis) plannedEpisode(l faultplan.Line, leader string, seed uint64) *
 			}
 		case OneWay:
 			e.Grudge = e.Grudge.Union(network.OneWay(first, groups[1]))
-		case Kill:
-			e.Killed, e.Kind = first, Kill+" "+hitOf(len(first), len(n.Nodes), e.aimed)
+		case faultplan.SlowDisk:
+			e.slowDisk = first
+		case Kill, PowerCut, faultplan.Wipe:
+			e.Killed, e.Kind = first, l.Fault+" "+hitOf(len(first), len(n.Nodes), e.aimed)
 		case Pause:
 			e.Paused, e.Kind = first, Pause+" "+hitOf(len(first), len(n.Nodes), e.aimed)
 		case Slow:

@@ -61,7 +61,7 @@ func (e *episode) effect(nodes []string) (fault string, targets []faultplan.Targ
 	case e.Reorder:
 		return Reorder, nil
 	case len(e.Killed) > 0:
-		return Kill, hit
+		return e.Fault, hit
 	case len(e.Paused) > 0:
 		return Pause, hit
 	case len(e.Slow) > 0:

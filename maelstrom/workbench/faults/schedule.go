@@ -21,6 +21,7 @@ type episode struct {
 	// Guess says which nodes the fault has hit because no leader was known, or is "".
 	Guess string
 
+	slowDisk []string      // the nodes whose syncs take longer by delay
 	aimed    bool          // it is meant for the leader
 	instead  string        // the node that a drawn fault hits because the leader is unknown
 	line     int           // of the plan, or 0 if the fault is drawn
@@ -34,7 +35,7 @@ type episode struct {
 // minority-third cuts off no node of three.
 func (e *episode) isEmpty() bool {
 	disturbsLinks := e.Loss || e.Duplicate || e.Reorder || len(e.Grudge.Lists()) > 0
-	return !disturbsLinks && len(e.Killed)+len(e.Paused)+len(e.Slow) == 0
+	return !disturbsLinks && len(e.Killed)+len(e.Paused)+len(e.Slow)+len(e.slowDisk) == 0
 }
 
 // schedule draws the times and targets of one kind of fault. It has its own random stream, so they

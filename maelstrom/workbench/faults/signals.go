@@ -1,6 +1,7 @@
 package faults
 
 import (
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -25,23 +26,30 @@ func together(nodes []string, act func(id string)) {
 	wg.Wait()
 }
 
-// kill disconnects nodes that an active fault has just taken down, and kills them in the
-// background. The caller holds mu.
-func (n *Nemesis) kill(nodes []string) {
+// kill disconnects the running nodes that an active fault has just taken down. In the background,
+// it kills them, and then damages the disks of all of the fault's nodes. The caller holds mu.
+func (n *Nemesis) kill(e *episode, running []string) {
 	n.Target.SetWeather(n.weather())
-	if n.Killed != nil {
+	if n.Killed != nil && (len(running) > 0 || e.Fault != Kill) {
 		n.Killed()
 	}
 	if n.exited == nil {
 		n.exited = map[string]chan struct{}{}
 	}
-	exited := make(chan struct{})
-	for _, id := range nodes {
+	exited, earlier := make(chan struct{}), maps.Clone(n.exited)
+	for _, id := range e.Killed {
 		n.exited[id], n.paused = exited, without(n.paused, id)
 	}
 	go func() {
 		defer close(exited)
-		together(nodes, n.Target.Kill)
+		together(e.Killed, func(id string) {
+			if slices.Contains(running, id) {
+				n.Target.Kill(id)
+			} else {
+				<-earlier[id]
+			}
+			n.damage(e, id)
+		})
 		n.confirm()
 	}()
 }

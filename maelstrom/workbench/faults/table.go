@@ -1,8 +1,10 @@
 package faults
 
 import (
+	"slices"
 	"strings"
 
+	"maelraft/maelstrom/workbench/internal/faultplan"
 	"maelraft/maelstrom/workbench/members"
 	"maelraft/maelstrom/workbench/network"
 )
@@ -20,6 +22,7 @@ const (
 	Duplicate = "duplicate"
 	Reorder   = "reorder"
 	Slow      = "slow"
+	PowerCut  = faultplan.PowerCut
 	// Members changes the cluster's membership instead of breaking anything; see Membership.
 	Members = "membership"
 )
@@ -109,8 +112,23 @@ var table = []definition{
 		draw:  func(d *schedule, e *episode, _ string) { e.Slow = []string{d.one()} },
 		start: withTargets("slowed down"), end: withTargets("no longer slowing down"),
 	},
+	{
+		name: PowerCut, help: "power-cut (a kill that loses what was not synced)",
+		draw:  func(d *schedule, e *episode, leader string) { e.Killed = d.victims(e, leader) },
+		start: withTargets("cut the power of"), end: withTargets("restarted"),
+	},
 	// This one has no episodes: Membership draws and records its own moves.
 	{name: Members, help: "membership (add and remove nodes; needs the admin protocol)"},
+}
+
+// plannedOnly defines the faults that only a plan has. Wipes at random would destroy the data of
+// any system, and a slow disk has no usual delay.
+var plannedOnly = []definition{
+	{name: faultplan.Wipe, start: withTargets("wiped"), end: withTargets("restarted")},
+	{
+		name:  faultplan.SlowDisk,
+		start: withTargets("slowed down the disk of"), end: withTargets("normal disk speed at"),
+	},
 }
 
 // Names lists the faults in the order of the help.
@@ -131,7 +149,7 @@ func column(of func(definition) string) []string {
 
 // lookup returns the definition of a fault. A fault with an unknown name has no effect.
 func lookup(name string) definition {
-	for _, f := range table {
+	for _, f := range slices.Concat(table, plannedOnly) {
 		if f.name == name {
 			return f
 		}

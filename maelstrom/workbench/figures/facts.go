@@ -29,6 +29,7 @@ type Facts struct {
 	Stood          []Span // pauses of the bench's own process
 	// Processor is the CPU time of each node. It is empty if the system does not report it.
 	Processor map[string]time.Duration
+	Disks     Disks
 
 	Latency         time.Duration // mean, from node to node
 	Patience        time.Duration // the client timeout

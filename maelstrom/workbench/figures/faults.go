@@ -10,6 +10,7 @@ import (
 
 	"maelraft/maelstrom/internal/base/printable"
 	"maelraft/maelstrom/workbench/faults"
+	"maelraft/maelstrom/workbench/internal/faultplan"
 )
 
 // Faults says what the requested faults did, and how many requests the nodes served in spite of
@@ -42,6 +43,8 @@ type Faults struct {
 	NoMajority time.Duration `json:"no_majority_ns,omitempty"`
 	// Stops is zero if the load ended with served writes.
 	Stops Stops `json:"stops,omitzero"`
+	// Disks is zero in a test without faults of disks.
+	Disks Disks `json:"disks,omitzero"`
 }
 
 // CountFaults counts the faults that took effect. f is the result of Measure. routed reports that
@@ -50,7 +53,7 @@ func (m *Facts) CountFaults(requested []string, f Figures, routed bool) Faults {
 	c := Faults{
 		Effective: map[string]int{}, Dropped: m.Net.Dropped + m.Net.Lost, Uncounted: !routed,
 		Requests: f.Operations.Total, Served: f.Operations.Served,
-		Allowed: f.Servable, AllowedServed: f.ServableServed,
+		Allowed: f.Servable, AllowedServed: f.ServableServed, Disks: m.Disks,
 	}
 	m.countRequests(&c)
 	c.NoMajority = m.End - m.Servability.withMajority(Span{0, m.End})
@@ -76,6 +79,8 @@ func (m *Facts) CountFaults(requested []string, f Figures, routed bool) Faults {
 // kind have changed what became of a message.
 func (m *Facts) hasActed(p faults.Phase) bool {
 	switch e := p.Begun; {
+	case e.Fault == faultplan.SlowDisk:
+		return m.Disks.DelayedSyncs > 0
 	case len(e.Grudge) > 0:
 		return m.Net.Dropped > 0
 	case e.Loss:
@@ -107,13 +112,14 @@ func (f *Faults) Add(other Faults) {
 	f.OtherErrors = mergeByCode(slices.Concat(f.OtherErrors, other.OtherErrors))
 	f.NoMajority += other.NoMajority
 	f.Stops = f.Stops.plus(other.Stops)
+	f.Disks = f.Disks.plus(other.Disks)
 }
 
 // maxGuesses is how many guesses a result spells out.
 const maxGuesses = 2
 
 // GuessNotes says where the faults differed from those that were requested, which matters for every
-// verdict. It returns the first Guesses, a count of the rest, and Late.
+// verdict. It returns the first Guesses, a count of the rest, Late, and what power cuts have lost.
 func (f Faults) GuessNotes() []string {
 	notes := slices.Clone(f.Guesses)
 	if more := len(notes) - maxGuesses; more > 0 {
@@ -124,7 +130,7 @@ func (f Faults) GuessNotes() []string {
 	if f.Late != "" {
 		notes = append(notes, f.Late)
 	}
-	return notes
+	return append(notes, f.Disks.notes(f.Effective[faults.PowerCut])...)
 }
 
 // Notes says what a valid test withstood, and whether its writes stopped for good.

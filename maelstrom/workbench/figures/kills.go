@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"maelraft/maelstrom/workbench/faults"
+	"maelraft/maelstrom/workbench/internal/faultplan"
 )
 
 // Kills counts the kill faults with one kind of target.
@@ -13,14 +14,14 @@ type Kills struct {
 	Nodes int `json:"nodes"`
 }
 
-// countKills counts kills by kind of target (faults.Hits).
+// countKills counts kills by kind of target (faults.Hits). Power cuts and wipes are kills too.
 func countKills(phases []faults.Phase) map[string]Kills {
 	all := map[string]Kills{}
 	for _, p := range phases {
-		if p.Begun == nil || p.Begun.Fault != faults.Kill {
+		if p.Begun == nil || !faultplan.Kills(p.Begun.Fault) {
 			continue
 		}
-		target := strings.TrimPrefix(p.Begun.Kind, faults.Kill+" ")
+		target := strings.TrimPrefix(p.Begun.Kind, p.Begun.Fault+" ")
 		k := all[target]
 		k.Times, k.Nodes = k.Times+1, k.Nodes+len(p.Begun.Killed)
 		all[target] = k

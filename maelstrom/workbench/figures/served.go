@@ -2,12 +2,12 @@ package figures
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"maelraft/maelstrom/internal/base/printable"
 	"maelraft/maelstrom/workbench/faults"
 	"maelraft/maelstrom/workbench/history"
+	"maelraft/maelstrom/workbench/internal/faultplan"
 )
 
 // countRequests counts the requests of the load, and splits those that were not served by whether
@@ -97,9 +97,10 @@ func (f Faults) describeUnserved() string {
 }
 
 func (f Faults) withoutMajority() string {
-	halts := func(name string) bool { return f.Effective[name] > 0 }
-	if slices.ContainsFunc([]string{faults.Kill, faults.Pause}, halts) {
-		return "went to a node that was down or without a majority"
+	for name, count := range f.Effective {
+		if count > 0 && (faultplan.Kills(name) || name == faults.Pause) {
+			return "went to a node that was down or without a majority"
+		}
 	}
 	return "went to a node without a majority"
 }

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"maelraft/maelstrom/workbench/internal/faultplan"
 )
 
 // This file derives faults from notes, for the explanations of anomalies. A note "start-X" starts
@@ -52,7 +54,9 @@ func (h *History) Calm(at Moment, span time.Duration) bool {
 func (h *History) Kills(node string) (all []Moment) {
 	for _, n := range h.Notes {
 		var hit struct{ Nodes []string }
-		if n.F == "start-kill" && json.Unmarshal(n.Value, &hit) == nil &&
+		fault, starts := strings.CutPrefix(n.F, "start-")
+		isKill := starts && faultplan.Kills(fault)
+		if isKill && json.Unmarshal(n.Value, &hit) == nil &&
 			slices.Contains(hit.Nodes, node) {
 			all = append(all, n.Moment)
 		}

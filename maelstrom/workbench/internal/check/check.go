@@ -140,7 +140,7 @@ func (s *Source) judge(r *Result, in input, opts Options) (err error) {
 	h := in.history
 	stored := judge.Stored{History: h, Checked: r.Checked, OtherModels: opts.hasOtherModels(h)}
 	if opts.Raft {
-		if stored.Raft, err = s.checkRaft(h.Nodes); err != nil {
+		if stored.Raft, err = s.checkRaft(h); err != nil {
 			return err
 		}
 		r.Raft = &stored.Raft.Raft

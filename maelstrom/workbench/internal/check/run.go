@@ -84,14 +84,14 @@ func (r *storedRun) operations() int {
 }
 
 // checkRaft checks the messages of a stored run.
-func (s *Source) checkRaft(nodes []string) (*raftcheck.Result, error) {
+func (s *Source) checkRaft(h *history.History) (*raftcheck.Result, error) {
 	if s.run == nil {
 		err := errors.New("--raft needs the directory of a run of maelraft test")
 		return nil, &history.FileError{File: s.file, Err: err}
 	}
 	dir, flags := filepath.Dir(s.file), s.run.Options
 	found, err := raftcheck.CheckDir(dir, raftcheck.Cluster{
-		Nodes: nodes, Names: raftmsg.ValidNames(flags.RaftNames),
+		Nodes: h.Nodes, Names: raftmsg.ValidNames(flags.RaftNames), Wipe: raftcheck.FirstWipe(h),
 		ChangesMembers: slices.Contains(strings.Split(flags.Nemesis, ","), faults.Members),
 	})
 	if err != nil {

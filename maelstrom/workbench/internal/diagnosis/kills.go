@@ -9,6 +9,7 @@ import (
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/checker/isolation"
 	"maelraft/maelstrom/workbench/history"
+	"maelraft/maelstrom/workbench/internal/faultplan"
 	"maelraft/maelstrom/workbench/report"
 )
 
@@ -44,7 +45,7 @@ func killSentence(h *history.History, a checker.Anomaly, chosen *history.Moment)
 		return ""
 	}
 	kill := *cmp.Or(chosen, nearestKill(h, a, kills))
-	text := fmt.Sprintf("%s, %s", when, killLine(kill, killedAt(h, kill)...))
+	text := fmt.Sprintf("%s, %s", when, killLine(h, kill, killedAt(h, kill)...))
 	if len(kills) > 1 {
 		text += fmt.Sprintf(" (one of %d kills)", len(kills))
 	}
@@ -135,6 +136,10 @@ func killedAt(h *history.History, kill history.Moment) []string {
 	return where(h.Nodes, func(node string) bool { return slices.Contains(h.Kills(node), kill) })
 }
 
-func killLine(kill history.Moment, nodes ...string) string {
-	return fmt.Sprintf("the bench killed %s at %s", listNodes(nodes), seconds(kill.Time))
+// killVerbs says what the faults do that are more than a kill.
+var killVerbs = map[string]string{faultplan.PowerCut: "cut the power of", faultplan.Wipe: "wiped"}
+
+func killLine(h *history.History, kill history.Moment, nodes ...string) string {
+	verb := cmp.Or(killVerbs[faultOf(h, kill)], "killed")
+	return fmt.Sprintf("the bench %s %s at %s", verb, listNodes(nodes), seconds(kill.Time))
 }

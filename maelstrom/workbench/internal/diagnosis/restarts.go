@@ -50,6 +50,14 @@ func (r *run) restartAdvice(remedy string) string {
 	return remedy
 }
 
+// blameRestart explains data that one of some kills has destroyed. The remedy is for a plain kill.
+func (r *run) blameRestart(kills []history.Moment, remedy string) explanation {
+	if e := r.blameDisk(kills); e.advice != "" {
+		return e
+	}
+	return explanation{advice: r.restartAdvice(remedy)}
+}
+
 // failedBeforeKills reports whether an anomaly precedes every kill. Its cause is not a restart, and
 // may explain the later anomalies too.
 func (r *run) failedBeforeKills() bool {
@@ -94,7 +102,9 @@ func forgottenInRestart(r *run, a checker.Anomaly) explanation {
 	if len(kills) == 0 || slices.ContainsFunc(sample(where(r.Ops, isMissing)), r.comesBack) {
 		return explanation{}
 	}
-	return explanation{kill: &kills[0], advice: r.restartAdvice(adviceStore)}
+	e := r.blameRestart(kills, adviceStore)
+	e.kill = cmp.Or(e.kill, &kills[0])
+	return e
 }
 
 // comesBack reports whether a key that an operation has missed is found again without a write. The
@@ -123,13 +133,12 @@ func elementGoneAfterRestart(r *run, a checker.Anomaly) explanation {
 			continue
 		}
 		if kills := r.killsBetween(had, final); len(kills) > 0 {
-			return explanation{
-				kill: &kills[0],
-				evidence: []string{fmt.Sprintf("%s last returned it at %s, and was killed at %s",
-					had.Node, seconds(had.Returned.Time), seconds(kills[0].Time))},
-				advice: r.restartAdvice(fmt.Sprintf("%s did not get %s back after a restart. Load "+
-					"the data from disk or from other nodes at the start.", had.Node, name)),
-			}
+			e := r.blameRestart(kills, fmt.Sprintf("%s did not get %s back after a restart. Load "+
+				"the data from disk or from other nodes at the start.", had.Node, name))
+			e.kill = cmp.Or(e.kill, &kills[0])
+			e.evidence = []string{fmt.Sprintf("%s last returned it at %s, and was killed at %s",
+				had.Node, seconds(had.Returned.Time), seconds(e.kill.Time))}
+			return e
 		}
 	}
 	return explanation{}

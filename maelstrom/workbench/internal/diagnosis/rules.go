@@ -66,6 +66,7 @@ var workloadRules = []rule{
 	onAnomaly(idRepeated, uniqueids.Duplicate),
 
 	// A kill may fall between two operations by chance, so every other cause comes first.
+	onAnomaly(lostWithDisk, lostData...),
 	onAnomaly(contradictedAfterRestart, contradictions...),
 	onAnomaly(missingAfterRestart, missingAtEnd...),
 
@@ -100,6 +101,8 @@ var (
 	missingAtEnd = []string{logs.LostWrite, logs.Unseen}
 	// lostUpdates can follow if an update of a service undoes another.
 	lostUpdates = slices.Concat(missedUpdates, []string{sets.Forgotten})
+	// lostData can follow if nodes lose some of what they have stored.
+	lostData = slices.Concat(divergence, lostUpdates, wrongReads)
 	// divergence can follow if nodes have different states.
 	divergence = slices.Concat(missedUpdates, []string{
 		counters.Lost, counters.WrongSum, counters.Disagree, logs.LostCommit, logs.PollSkip,

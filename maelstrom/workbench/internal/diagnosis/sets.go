@@ -185,7 +185,7 @@ func (r *run) lostInRestart(u update) explanation {
 	// Copies at other nodes are no remedy, because the nemesis also kills all nodes at once.
 	remedy := fmt.Sprintf("%s lost %s when it was killed. Store an update on disk before you "+
 		"acknowledge it, and load it at the start.", u.op.Node, u.name)
-	return explanation{advice: r.restartAdvice(remedy)}
+	return r.blameRestart([]history.Moment{kill}, remedy)
 }
 
 // receivedButMissing shows an element that a node lacks although it has received it.
@@ -194,7 +194,7 @@ func (r *run) receivedButMissing(received *message) explanation {
 	e := explanation{evidence: lines(received, received.reply)}
 	isLater := func(kill history.Moment) bool { return kill.Time > received.End }
 	if kills := where(r.Kills(node), isLater); len(kills) > 0 {
-		e.evidence = slices.Insert(e.evidence, 0, killLine(kills[0], node))
+		e.evidence = slices.Insert(e.evidence, 0, killLine(r.History, kills[0], node))
 	}
 	return e
 }

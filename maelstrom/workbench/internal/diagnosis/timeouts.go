@@ -11,6 +11,7 @@ import (
 
 	"maelraft/maelstrom/internal/base/printable"
 	"maelraft/maelstrom/workbench/history"
+	"maelraft/maelstrom/workbench/internal/faultplan"
 )
 
 // This file explains operations that timed out.
@@ -36,7 +37,7 @@ func (r *run) haltsNodesDuring(op *history.Op) bool {
 		}
 		line := gjson.GetBytes(n.Value, "line").Raw // a plan can overlap faults of one name
 		switch step, fault, _ := strings.Cut(n.F, "-"); {
-		case fault != "kill" && fault != "pause":
+		case !faultplan.Kills(fault) && fault != faultplan.Pause:
 		case step == "start":
 			halted[fault+line] = true
 		case n.Index < op.Invoked.Index:

@@ -30,6 +30,9 @@ var examples = map[string]string{
 	OneWay:    `"one-way n0 -> n1 n2" or "one-way others -> n0"`,
 	Kill:      `"kill n0 n1"`,
 	Pause:     `"pause n0 n1"`,
+	PowerCut:  `"power-cut all"`,
+	Wipe:      `"wipe n0"`,
+	SlowDisk:  `"slow-disk n0 200ms"`,
 	Slow:      `"slow n0 200ms"`,
 }
 
@@ -102,7 +105,9 @@ func (l *Line) parse(words []string) (err error) {
 		return err
 	case Slow:
 		return l.parseSlow(words)
-	case Partition, OneWay, Kill, Pause:
+	case SlowDisk:
+		return l.parseSlowDisk(words)
+	case Partition, OneWay, Kill, Pause, PowerCut, Wipe:
 		return l.parseTargets(words)
 	}
 	if remedy, ok := otherNames[l.Fault]; ok {
@@ -149,11 +154,19 @@ func (l *Line) parseSlow(words []string) error {
 		delay, ok := parseTime(words[last], "ms")
 		if !ok || delay < time.Millisecond || delay > maxDelay {
 			return fmt.Errorf("%.40q is not a delay from 1ms to %gs; write for example %s",
-				words[last], maxDelay.Seconds(), examples[Slow])
+				words[last], maxDelay.Seconds(), examples[l.Fault])
 		}
 		l.Delay, words = delay, words[:last]
 	}
 	return l.parseTargets(words)
+}
+
+// parseSlowDisk is parseSlow for a fault that has no usual delay.
+func (l *Line) parseSlowDisk(words []string) error {
+	if err := l.parseSlow(words); err != nil || l.Delay > 0 {
+		return err
+	}
+	return fmt.Errorf("%s needs nodes and a delay, as in %s", l.Fault, examples[l.Fault])
 }
 
 // parseTargets parses the nodes of a fault. A semicolon separates two cuts.

@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// The faults of a plan. They have the same names in --nemesis.
+// The faults of a plan. --nemesis has the same names for those that it knows.
 const (
 	Partition = "partition"
 	OneWay    = "one-way"
@@ -21,9 +21,23 @@ const (
 	Loss      = "loss"
 	Duplicate = "duplicate"
 	Reorder   = "reorder"
+	PowerCut  = "power-cut"
+	Wipe      = "wipe"
+	SlowDisk  = "slow-disk"
 )
 
-var names = []string{Partition, OneWay, Kill, Pause, Slow, Loss, Duplicate, Reorder}
+var names = []string{
+	Partition, OneWay, Kill, Pause, Slow, Loss, Duplicate, Reorder, PowerCut, Wipe, SlowDisk,
+}
+
+// Kills reports whether a fault kills nodes, and restarts them at its end.
+func Kills(fault string) bool { return fault == Kill || fault == PowerCut || fault == Wipe }
+
+// OnDisks reports whether a fault acts on the nodes' data directories.
+func OnDisks(fault string) bool { return fault == Wipe || WatchesSyncs(fault) }
+
+// WatchesSyncs reports whether a fault needs to see the nodes' syncs.
+func WatchesSyncs(fault string) bool { return fault == PowerCut || fault == SlowDisk }
 
 // End is the Until of a fault that lasts as long as the load.
 const End = time.Duration(math.MaxInt64)

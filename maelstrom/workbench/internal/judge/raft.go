@@ -28,7 +28,7 @@ func (e *Evidence) checkRaft() (*raftcheck.Result, error) {
 	}
 	found, err := raftcheck.CheckDir(e.Dir, raftcheck.Cluster{
 		Nodes: nodes.Names, ChangesMembers: e.Test.Faults.Has(faults.Members),
-		Names: raftmsg.ValidNames(nodes.RaftNames),
+		Names: raftmsg.ValidNames(nodes.RaftNames), Wipe: raftcheck.FirstWipe(e.History),
 	})
 	switch {
 	case counts && err != nil:

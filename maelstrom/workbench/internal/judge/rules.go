@@ -18,6 +18,7 @@ var rules = []func(*Evidence) []cause{
 	noSuccess,         // invalid, or unknown without any operation
 	noScenarioReached, // unknown
 	missedFault,       // unknown
+	missedDiskFault,   // unknown
 	stopped,           // unknown
 	lowAvailability,   // invalid, for one verdict or both
 	muteNode,          // strictly invalid, or unknown if the machine had no idle CPU time

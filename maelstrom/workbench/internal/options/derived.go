@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"maelraft/maelstrom/workbench/faults"
+	"maelraft/maelstrom/workbench/internal/faultplan"
 	"maelraft/maelstrom/workbench/protocol"
 )
 
@@ -119,5 +120,7 @@ func (o Request) Kills() bool {
 
 // kills is Kills without reading a file, because a printed command names another copy of the plan.
 func (o Request) kills() bool {
-	return slices.Contains(o.faults(), faults.Kill) || o.scenariosKill()
+	return o.hasKillingFault() || o.scenariosKill()
 }
+
+func (o Request) hasKillingFault() bool { return slices.ContainsFunc(o.faults(), faultplan.Kills) }

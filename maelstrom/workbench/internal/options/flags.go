@@ -60,7 +60,7 @@ type Flags struct {
 	//
 	// A pipe can be read only once, so Validate and Kills leave it to Run, which refuses a wrong
 	// plan. Run also refuses an empty pipe, such as one that an earlier call has read.
-	NemesisPlan string `help:"Inject the faults of a file, with lines such as '3s 6s partition leader' or '0s end loss 5%' (docs/faults.md). Without --time-limit, the test lasts long enough for them. A test with --nemesis stores its faults in this form, as faults.txt." placeholder:"FILE" json:",omitempty"`
+	NemesisPlan string `help:"Inject the faults of a file, with lines such as '3s 6s partition leader' or '0s end loss 5%' (docs/faults.md). A plan can also have 'wipe n0' and 'slow-disk n0 200ms'. Without --time-limit, the test lasts long enough for them. A test with --nemesis stores its faults in this form, as faults.txt." placeholder:"FILE" json:",omitempty"`
 	// Scenario is a comma-separated list of scenarios, or "all". They replace the random load.
 	Scenario string `help:"Instead of a random load, steer a Raft into situations that test its rules: all, or a list such as split-vote,figure-8 (docs/scenarios.md). Changes the defaults to 6 nodes and a --time-limit of 55; the test ends when the scenarios are done." placeholder:"LIST"`
 	// Redeliver restarts killed nodes as upstream Maelstrom does.

@@ -9,6 +9,7 @@ import (
 
 	"maelraft/maelstrom/transport"
 	"maelraft/maelstrom/workbench/faults"
+	"maelraft/maelstrom/workbench/internal/faultplan"
 	"maelraft/maelstrom/workbench/internal/spec"
 	"maelraft/maelstrom/workbench/network"
 )
@@ -101,6 +102,6 @@ func (o Request) needsLeader() bool {
 // aimsAtLeader reports whether a fault may aim at the leader.
 func (o Request) aimsAtLeader() bool {
 	drawn := o.drawnFaults()
-	drawsLeader := slices.Contains(drawn, faults.Kill) || slices.Contains(drawn, faults.Pause)
+	drawsLeader := slices.ContainsFunc(drawn, faultplan.Kills) || slices.Contains(drawn, faults.Pause)
 	return o.needsLeader() || (drawsLeader && !o.MaelstromQuirks)
 }

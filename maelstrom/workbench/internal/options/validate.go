@@ -58,6 +58,7 @@ func (o Request) Validate() error {
 		o.validateFaultPlan,
 		o.validateScenarioNames,
 		o.validateScenario,
+		o.validateDisks,
 	} {
 		if err := check(); err != nil {
 			return err
@@ -89,8 +90,9 @@ func (o Request) validateChoices() error {
 		return errors.New("--final-reads requires --workload lin-kv")
 	}
 	// A plan may lose its last kill while the user reduces it.
-	if o.Redeliver && o.NemesisPlan == "" && !slices.Contains(o.faults(), faults.Kill) {
-		return errors.New("--redeliver needs --nemesis kill: no other fault restarts nodes")
+	if o.Redeliver && o.NemesisPlan == "" && !o.hasKillingFault() {
+		return errors.New("--redeliver needs --nemesis kill or power-cut: " +
+			"no other fault restarts nodes")
 	}
 	return o.validateNemesis()
 }

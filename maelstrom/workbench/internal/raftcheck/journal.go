@@ -100,10 +100,10 @@ func readJournal(r io.Reader, cluster Cluster) (*journal, error) {
 		j.note = noteGaps
 	}
 	if summary.EndsEarly() {
-		end := j.end - unsafeTail
-		j.events = slices.DeleteFunc(j.events, func(e event) bool { return e.time > end })
-		j.note = fmt.Sprintf("only the first %.1f s were checked, because messages.jsonl "+
-			"ends early (see --messages-limit)", max(end, 0).Seconds())
+		j.endAt(j.end-unsafeTail, "messages.jsonl ends early (see --messages-limit)")
+	}
+	if wipe := cluster.Wipe; wipe != nil && *wipe < j.end {
+		j.endAt(*wipe, "a wipe followed, and Raft's rules presume stable storage")
 	}
 	// A message has a higher id than any that caused it, which orders events with equal times.
 	slices.SortStableFunc(j.events, func(a, b event) int {
@@ -115,6 +115,14 @@ func readJournal(r io.Reader, cluster Cluster) (*journal, error) {
 		}
 	}
 	return j, err
+}
+
+// endAt drops the events after a time.
+func (j *journal) endAt(end time.Duration, why string) {
+	j.end = end
+	j.events = slices.DeleteFunc(j.events, func(e event) bool { return e.time > end })
+	j.note = fmt.Sprintf("only the first %.1f s were checked, because %s",
+		max(end, 0).Seconds(), why)
 }
 
 // window is how many lines readInOrder can move a line forward at least.

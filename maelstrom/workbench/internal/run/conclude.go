@@ -72,8 +72,8 @@ func (b *bench) concludeBusy(ctx context.Context, err error) (store.Result, erro
 	return b.concludeUnstarted(err), nil
 }
 
-// concludeUnstarted ends a test whose nodes did not start on a machine that was too busy. The
-// verdict is unknown.
+// concludeUnstarted ends a test whose nodes did not start, on a machine that was too busy or
+// without the io_uring that they asked for. The verdict is unknown.
 func (b *bench) concludeUnstarted(err error) store.Result {
 	if !b.out.Brief() {
 		b.out.Say("Inconclusive: %s", err.Error())
@@ -141,7 +141,7 @@ func (b *bench) facts() *figures.Facts {
 		End: b.End, Samples: b.board.All(), Late: &clock.Lateness{}, Latency: t.Faults.Delay.Mean,
 		ChangesMembers: t.Faults.Has(faults.Members), Patience: t.Load.ReplyTimeout,
 		ElectionTimeout: t.Nodes.ElectionTimeout, Phases: []faults.Phase{{}},
-		Processor: b.processor,
+		Processor: b.processor, Disks: b.disks.effects,
 	}
 	isAfterLoad := func(s members.Sample) bool { return s.At > b.End }
 	f.Leaders = slices.DeleteFunc(b.leaders(), isAfterLoad)

@@ -198,7 +198,7 @@ func (b *bench) startNemesis(ctx, side context.Context, wg *sync.WaitGroup) {
 		Target: b.cluster, Nodes: nodes, Recorder: b.recorder, Limit: limit,
 		Board: b.board, Askers: askers, Patient: members.StatusLimit(t.Faults.Delay.Mean),
 		Fail: b.cluster.Fail, Confirm: b.confirmFaults,
-		Opened: func() { close(opened) }, Killed: b.load.Killed,
+		Opened: func() { close(opened) }, Killed: b.load.Killed, Disks: &b.disks,
 	}
 	if t.Faults.AimAtLeader {
 		b.nemesis.Overheard = b.overheard

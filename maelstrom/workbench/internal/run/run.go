@@ -56,6 +56,7 @@ type bench struct {
 	load      *load.Run
 	board     *members.Board
 	nemesis   *faults.Nemesis
+	disks     disks
 	members   *faults.Membership // nil without the membership nemesis
 	prologue  scenario.Prologue
 
@@ -159,6 +160,8 @@ func (b *bench) finish(ctx context.Context, err error) (store.Result, error) {
 		return b.abort(err)
 	case b.Violated():
 		b.Aborted, b.Failure = true, err
+	case b.RefusedRing && b.End == 0:
+		return b.concludeUnstarted(err), nil
 	case b.MayBeStarvation(err):
 		return b.concludeBusy(context.WithoutCancel(ctx), err)
 	default:
@@ -181,6 +184,10 @@ func (b *bench) test(ctx context.Context) error {
 	b.load.MayRecover = target.mayRecover
 	cfg := b.clusterConfig()
 	if err := b.probe(ctx, cfg); err != nil {
+		return err
+	}
+	defer b.closeDisks()
+	if err := b.openDisks(&cfg); err != nil {
 		return err
 	}
 	if b.Test.Output.LogStderr {

@@ -54,6 +54,15 @@ def error(code, text):
     return {"type": "error", "code": code, "text": text}
 
 
+def sync(path: str) -> None:
+    """Return when a file's contents, or the names in a directory, will survive a power cut."""
+    if Storage.is_virtual:  # Virtual time has no power cuts, and a sync would slow a search down.
+        return
+    descriptor = os.open(path, os.O_RDONLY)
+    os.fsync(descriptor)
+    os.close(descriptor)
+
+
 class Network:
     """Maelstrom's protocol: one JSON message per line on stdin and stdout. It is also the clock."""
 
@@ -126,8 +135,10 @@ class Network:
 class Storage:
     """Figure 2's persistent state, with a journal of its changes if there is a directory.
 
-    The journal survives a kill of the process. It is not synced, so a power cut may shorten it.
+    Each change is synced before any message that depends on it, so it survives a power cut.
     """
+
+    is_virtual = False
 
     def __init__(self, directory, bug):
         self.directory = directory
@@ -152,6 +163,8 @@ class Storage:
         data = self.journal.read()
         complete = data.rfind(b"\n") + 1  # a kill may have cut the last line short
         self.journal.truncate(complete)
+        sync(self.journal.name)  # a kill may have come between a write and its sync
+        sync(self.directory)
         for line in data[:complete].splitlines():
             if self.bug == "deleted-entries-return":
                 self.apply({**json.loads(line), "after": len(self.log)})
@@ -169,6 +182,7 @@ class Storage:
         if self.journal:
             self.journal.write(json.dumps(change).encode() + b"\n")
             self.journal.flush()
+            sync(self.journal.name)
 
     def set_term(self, term, voted_for):
         self.save({"term": term, "voted_for": voted_for})
@@ -499,6 +513,7 @@ class Raft:
         if "virtual_time" in body:  # This init may stand for a restart: forget all but the disk.
             reply["virtual_time"] = True
             random.seed(body["virtual_time"]["seed"])
+            Storage.is_virtual = True
             self.net.reset()
             self.reset(self.store.reopen())
         self.net.node_id = body["node_id"]

@@ -86,8 +86,10 @@ class Storage(raft.Storage):
                 {"after": self.log.discarded, "entries": self.log.entries},
             ):
                 new.write(json.dumps(change) + "\n")
+        raft.sync(path + ".new")
         self.journal.close()
         os.replace(path + ".new", path)
+        raft.sync(self.directory)
         self.journal = open(path, "a+b")
 
     def discard_up_to(self, snapshot: Json) -> None:

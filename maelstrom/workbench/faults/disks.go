@@ -1,0 +1,47 @@
+package faults
+
+import (
+	"slices"
+	"time"
+
+	"maelraft/maelstrom/workbench/internal/faultplan"
+)
+
+// disks has the data directories of the nodes. The nemesis calls it for several nodes at once.
+type disks interface {
+	// CutPower and Wipe need a node that has exited.
+	CutPower(id string)
+	Wipe(id string)
+	Slow(id string, delay time.Duration)
+}
+
+// damage does to the disk of a killed node what its fault does beyond the kill.
+func (n *Nemesis) damage(e *episode, id string) {
+	switch e.Fault {
+	case PowerCut:
+		n.Disks.CutPower(id)
+	case faultplan.Wipe:
+		n.Disks.Wipe(id)
+	}
+}
+
+// slowDisks gives each disk the longest delay of the active faults, and reports whether any has
+// one. A node is spared until it has answered init, because the init timeout would expire. The
+// caller holds mu.
+func (n *Nemesis) slowDisks() (isAnySlow bool) {
+	if n.Disks == nil {
+		return false
+	}
+	notUp := slices.Concat(n.down(), n.starting)
+	for _, id := range n.Nodes {
+		var delay time.Duration
+		for _, e := range n.active {
+			if slices.Contains(e.slowDisk, id) && !slices.Contains(notUp, id) {
+				delay = max(delay, e.delay)
+			}
+			isAnySlow = isAnySlow || len(e.slowDisk) > 0
+		}
+		n.Disks.Slow(id, delay)
+	}
+	return isAnySlow
+}

@@ -1,0 +1,104 @@
+package figures
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"maelraft/maelstrom/internal/base/printable"
+)
+
+// Disks says what the faults of disks have done. A file is named by its node and its path in the
+// node's directory, as in n0/log.
+type Disks struct {
+	// Lost has the bytes that power cuts have taken from each file.
+	Lost map[string]int64 `json:"lost_bytes,omitempty"`
+	// Kept says for some files why the bench did not know what was durable, and so took nothing.
+	Kept map[string]string `json:"kept,omitempty"`
+	// DelayedSyncs counts the syncs on slow disks.
+	DelayedSyncs int `json:"delayed_syncs,omitempty"`
+}
+
+// plus returns the sum of two tests, and changes neither.
+func (d Disks) plus(other Disks) Disks {
+	sum := Disks{DelayedSyncs: d.DelayedSyncs + other.DelayedSyncs}
+	for _, part := range []Disks{d, other} {
+		for file, bytes := range part.Lost {
+			sum.AddLoss(file, bytes)
+		}
+		for file, why := range part.Kept {
+			sum.AddKept(file, why)
+		}
+	}
+	return sum
+}
+
+// AddLoss counts bytes that a file has lost.
+func (d *Disks) AddLoss(file string, bytes int64) {
+	if d.Lost == nil {
+		d.Lost = map[string]int64{}
+	}
+	d.Lost[file] += bytes
+}
+
+// AddKept notes why a file has lost nothing.
+func (d *Disks) AddKept(file, why string) {
+	if d.Kept == nil {
+		d.Kept = map[string]string{}
+	}
+	d.Kept[file] = why
+}
+
+// maxFilesNamed is how many files a note names.
+const maxFilesNamed = 3
+
+// notes says what some power cuts have lost, and what they had to leave.
+func (d Disks) notes(cuts int) (notes []string) {
+	subject := "The power cuts"
+	if cuts == 1 {
+		subject = "The power cut"
+	}
+	switch {
+	case len(d.Lost) > 0:
+		notes = append(notes, subject+" lost what was not synced: "+d.describeLosses()+".")
+	case cuts > 0 && len(d.Kept) == 0:
+		notes = append(notes, subject+" found no unsynced data in the nodes' directories.")
+	}
+	if kept := slices.Sorted(maps.Keys(d.Kept)); len(kept) > 0 {
+		notes = append(notes, fmt.Sprintf("Not checked: %s lost nothing of %s, because %s.%s",
+			strings.ToLower(subject), printable.Line(kept[0]), d.Kept[kept[0]],
+			describeOthersKept(len(kept)-1)))
+	}
+	return notes
+}
+
+func describeOthersKept(count int) string {
+	if count == 0 {
+		return ""
+	}
+	return " results.json lists " + printable.Count(count, "more such file", "more such files") + "."
+}
+
+// describeLosses lists the largest losses.
+func (d Disks) describeLosses() string {
+	files := slices.SortedFunc(maps.Keys(d.Lost), func(a, b string) int {
+		return cmp.Or(cmp.Compare(d.Lost[b], d.Lost[a]), cmp.Compare(a, b))
+	})
+	var parts []string
+	rest := 0
+	for i, file := range files {
+		if i >= maxFilesNamed {
+			rest += int(d.Lost[file])
+			continue
+		}
+		bytes := printable.Count(int(d.Lost[file]), "byte", "bytes")
+		parts = append(parts, bytes+" of "+printable.Line(file))
+	}
+	if rest > 0 {
+		parts = append(parts, printable.Count(rest, "byte", "bytes")+" of "+
+			printable.Count(len(files)-maxFilesNamed, "more file", "more files"))
+	}
+	return printable.List(parts)
+}

@@ -1,0 +1,61 @@
+package diagnosis
+
+import (
+	"slices"
+	"strings"
+
+	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/history"
+	"maelraft/maelstrom/workbench/internal/faultplan"
+)
+
+// This file explains data that is missing after a power cut or a wipe.
+
+const (
+	adviceSync = "The power cut lost data that was written, but not synced. Sync it (fsync or " +
+		"fdatasync) before you reply, and before you send a message that depends on it."
+	adviceWipe = "The wipe destroyed all that its nodes had stored, so this is no fault of their " +
+		"storage. Only copies at other nodes survive a wipe, and a node that starts empty must " +
+		"get them back before it serves or votes."
+)
+
+// faultOf returns the name of the fault that has caused a kill.
+func faultOf(h *history.History, kill history.Moment) string {
+	note := find(h.Notes, func(n history.Note) bool { return n.Moment == kill })
+	return strings.TrimPrefix(note.F, "start-")
+}
+
+// blameDisk returns the last wipe among some kills, or else the first power cut of a node that has
+// lost unsynced data, with its advice. It returns the zero explanation if there is neither.
+func (r *run) blameDisk(kills []history.Moment) explanation {
+	for _, kill := range slices.Backward(kills) {
+		if faultOf(r.History, kill) == faultplan.Wipe {
+			return explanation{kill: &kill, advice: adviceWipe}
+		}
+	}
+	for _, kill := range kills {
+		isCut := faultOf(r.History, kill) == faultplan.PowerCut
+		if isCut && slices.ContainsFunc(killedAt(r.History, kill), r.hasLostUnsynced) {
+			return explanation{kill: &kill, advice: adviceSync}
+		}
+	}
+	return explanation{}
+}
+
+func (r *run) hasLostUnsynced(node string) bool {
+	for file := range r.result.Faults.Disks.Lost {
+		if strings.HasPrefix(file, node+"/") {
+			return true
+		}
+	}
+	return false
+}
+
+// lostWithDisk finds a fault of a disk between the operations of an anomaly.
+func lostWithDisk(r *run, a checker.Anomaly) explanation {
+	if r.failedBeforeKills() {
+		return explanation{}
+	}
+	kills, _ := killsOf(r.History, a)
+	return r.blameDisk(kills)
+}

@@ -1,0 +1,128 @@
+package disk
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"golang.org/x/sys/unix"
+)
+
+// This file cuts the power: it sets the files of a ledger back to their durable contents.
+
+// version changes when a file is written.
+type version struct{ size, modified int64 }
+
+func versionOf(info fs.FileInfo) version { return version{info.Size(), info.ModTime().UnixNano()} }
+
+// eachFile visits each regular file in the directory once, by its first name. It follows no
+// symbolic link, and skips what it may not list.
+func (l *ledger) eachFile(visit func(name string, info fs.FileInfo)) {
+	seen := map[fileID]bool{}
+	_ = filepath.WalkDir(l.dir, func(path string, _ fs.DirEntry, _ error) error {
+		info, err := os.Lstat(path)
+		if err == nil && info.Mode().IsRegular() && !seen[idOf(info)] {
+			seen[idOf(info)] = true
+			visit(path[len(l.dir)+1:], info)
+		}
+		return nil
+	})
+}
+
+// reset is a file that a power cut changes.
+type reset struct {
+	*file
+	Loss
+	mode fs.FileMode
+}
+
+func (l *ledger) cut() (outcome Outcome, err error) {
+	l.beforeNameChange()
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	defer l.begin()
+	if l.err != nil {
+		return Outcome{}, l.err
+	}
+	resets, kept, err := l.survey()
+	if err != nil {
+		return Outcome{}, err
+	}
+	outcome.Kept = kept
+	for _, r := range resets {
+		if err := r.restore(); err != nil {
+			return outcome, fmt.Errorf("cannot set %s back: %w", r.Loss.File, err)
+		}
+		if r.Bytes > 0 {
+			outcome.Lost = append(outcome.Lost, r.Loss)
+		}
+	}
+	return outcome, nil
+}
+
+// survey finds the files to set back, and those that are in doubt. It changes none.
+func (l *ledger) survey() (resets []reset, kept []Doubt, err error) {
+	room := int64(MaxBytes)
+	var present image
+	l.eachFile(func(name string, info fs.FileInfo) {
+		f := l.files[idOf(info)]
+		isUnchanged := l.untouched[idOf(info)] == versionOf(info)
+		if err != nil || (f == nil && (isUnchanged || info.Size() == 0)) {
+			return
+		}
+		if why := cmp.Or(l.blind, doubtAbout(f)); why != "" {
+			kept = append(kept, Doubt{File: name, Why: why})
+			return
+		}
+		if err = present.update(f.File, room); err != nil {
+			return
+		}
+		room -= present.bytes
+		lost := difference(&present, &f.durable)
+		if lost > 0 || present.size != f.durable.size {
+			resets = append(resets, reset{f, Loss{File: name, Bytes: lost}, info.Mode()})
+		}
+	})
+	return resets, kept, err
+}
+
+// doubtAbout returns why the bench does not know what is durable in a file, or "". f is nil for a
+// file that the ledger lacks.
+func doubtAbout(f *file) string {
+	switch {
+	case f == nil:
+		return "the bench has not seen the node open it there"
+	case f.doubt == "" && f.hasWriter():
+		return "a process that the node has not started writes it"
+	}
+	return f.doubt
+}
+
+// hasWriter reports whether any process has the file open for writing. Only then does the kernel
+// refuse a lease for reading in this way.
+func (f *file) hasWriter() bool {
+	_, err := unix.FcntlInt(f.Fd(), unix.F_SETLEASE, unix.F_RDLCK)
+	if err == nil {
+		_, _ = unix.FcntlInt(f.Fd(), unix.F_SETLEASE, unix.F_UNLCK)
+	}
+	return errors.Is(err, unix.EAGAIN)
+}
+
+// restore writes the durable contents into the file itself, so that it keeps its links.
+func (r reset) restore() (err error) {
+	const ownerWrites = 0o200
+	if r.mode&ownerWrites == 0 {
+		if err := r.Chmod(r.mode | ownerWrites); err != nil {
+			return err
+		}
+		defer func() { err = errors.Join(err, r.Chmod(r.mode)) }()
+	}
+	writable, err := os.OpenFile(fmt.Sprint("/proc/self/fd/", r.Fd()), os.O_WRONLY, 0)
+	if err != nil {
+		return err
+	}
+	return errors.Join(r.durable.writeTo(writable), writable.Close())
+}

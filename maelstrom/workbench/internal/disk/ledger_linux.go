@@ -1,0 +1,261 @@
+package disk
+
+import (
+	"cmp"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"syscall"
+
+	"golang.org/x/sys/unix"
+)
+
+// ledger knows what is durable in each file that the node has opened for writing in its directory.
+// It follows files and not names, so renames and links change nothing. A kill changes nothing
+// either: what one process has not synced, a power cut can still take from the next.
+type ledger struct {
+	dir string
+
+	mu    sync.Mutex
+	files map[fileID]*file
+	// creating has the paths of files that did not exist yet when the node opened them, with the
+	// doubt about each.
+	creating map[string]string
+	// untouched has the files that the directory had when the ledger began.
+	untouched map[fileID]version
+	bytes     int64  // in all images
+	sweepAt   int    // the number of files at which to look for deleted ones
+	blind     string // why the ledger may lack a sync of any file, or ""
+	err       error  // why it has given up, or nil
+}
+
+// fileID identifies a file for as long as it is open.
+type fileID struct{ device, inode uint64 }
+
+func idOf(info fs.FileInfo) fileID {
+	stat := info.Sys().(*syscall.Stat_t)
+	return fileID{uint64(stat.Dev), stat.Ino}
+}
+
+// file is an entry of the ledger.
+type file struct {
+	*os.File
+	durable image
+	doubt   string // why more than that may be durable, or ""
+}
+
+// firstSweep is the number of files up to which deleted ones may stay in the ledger.
+const firstSweep = 16
+
+func newLedger(dir string) *ledger {
+	l := &ledger{dir: dir}
+	l.begin()
+	return l
+}
+
+// begin takes all that is in the directory as durable.
+func (l *ledger) begin() {
+	l.forgetAll()
+	l.blind, l.err = "", nil
+	l.untouched = map[fileID]version{}
+	l.eachFile(func(_ string, info fs.FileInfo) { l.untouched[idOf(info)] = versionOf(info) })
+}
+
+func (l *ledger) close() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.begin()
+}
+
+func (l *ledger) forgetAll() {
+	for id := range l.files {
+		l.forget(id)
+	}
+	l.files, l.creating = map[fileID]*file{}, map[string]string{}
+	l.bytes, l.sweepAt = 0, firstSweep
+}
+
+func (l *ledger) forget(id fileID) {
+	l.bytes -= l.files[id].durable.bytes
+	_ = l.files[id].Close() // it is open only for reading
+	delete(l.files, id)
+}
+
+// forgetDeleted drops the files that no longer have a name.
+func (l *ledger) forgetDeleted() {
+	for id, f := range l.files {
+		if info, err := f.Stat(); err == nil && info.Sys().(*syscall.Stat_t).Nlink == 0 {
+			l.forget(id)
+		}
+	}
+	l.sweepAt = min(max(2*len(l.files), firstSweep), MaxFiles)
+}
+
+// update makes a change to the ledger, which then has all files that the node has created. After an
+// error, the ledger holds nothing until the next power cut.
+func (l *ledger) update(change func() error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.err != nil {
+		return
+	}
+	if l.err = l.addCreated(); l.err == nil {
+		l.err = change()
+	}
+	if l.err != nil {
+		l.forgetAll()
+	}
+}
+
+// addCreated adds the files that the node has created since its last reported call.
+func (l *ledger) addCreated() error {
+	for path, doubt := range l.creating {
+		if _, err := os.Stat(path); err != nil {
+			continue // the call may not have got that far
+		}
+		delete(l.creating, path)
+		if _, err := l.add(path, doubt); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// beforeNameChange adds the created files while their paths still lead to them.
+func (l *ledger) beforeNameChange() { l.update(func() error { return nil }) }
+
+// open notes that the node is about to open a path for writing.
+func (l *ledger) open(path string, creates bool, doubt string) {
+	l.update(func() error {
+		if _, err := os.Stat(path); err != nil {
+			parent, name := filepath.Split(path)
+			if parent, isInside := l.resolve(parent); creates && isInside {
+				path = filepath.Join(parent, name)
+				l.creating[path] = cmp.Or(l.creating[path], doubt)
+			}
+			return nil
+		}
+		added, err := l.add(path, doubt)
+		if added == nil {
+			return err
+		}
+		return l.copy(added)
+	})
+}
+
+// resolve returns a path without symbolic links, and whether that is in the directory.
+func (l *ledger) resolve(path string) (resolved string, isInside bool) {
+	resolved, err := filepath.EvalSymlinks(path)
+	return resolved, err == nil && strings.HasPrefix(resolved+"/", l.dir+"/")
+}
+
+// add enters the file at a path, with no durable data. It returns nil if the ledger has the file
+// already, or cannot follow it.
+func (l *ledger) add(path, doubt string) (*file, error) {
+	info, err := os.Stat(path)
+	if err != nil || !info.Mode().IsRegular() {
+		return nil, nil
+	}
+	if known := l.files[idOf(info)]; known != nil {
+		known.doubt = cmp.Or(known.doubt, doubt)
+		return nil, nil
+	}
+	if _, isInside := l.resolve(path); !isInside {
+		return nil, nil
+	}
+	if len(l.files) >= l.sweepAt {
+		l.forgetDeleted()
+	}
+	if len(l.files) >= MaxFiles {
+		return nil, errTooLarge
+	}
+	handle, err := os.Open(path)
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	if opened, err := handle.Stat(); err != nil || !os.SameFile(opened, info) {
+		return nil, handle.Close() // another thread has replaced it
+	}
+	// Reading ahead would fill the holes of a preallocated file with zeros to copy.
+	_ = unix.Fadvise(int(handle.Fd()), 0, 0, unix.FADV_RANDOM)
+	f := &file{File: handle, doubt: doubt}
+	l.files[idOf(info)] = f
+	return f, nil
+}
+
+// copy takes the present contents of a file as durable.
+func (l *ledger) copy(f *file) error {
+	if f.doubt != "" {
+		return nil // it loses nothing anyway
+	}
+	try := func() error {
+		l.bytes -= f.durable.bytes
+		err := f.durable.update(f.File, MaxBytes-l.bytes)
+		l.bytes += f.durable.bytes
+		return err
+	}
+	if err := try(); !errors.Is(err, errTooLarge) {
+		return err
+	}
+	l.forgetDeleted()
+	if err := try(); !errors.Is(err, fs.ErrClosed) { // it was among the deleted files
+		return err
+	}
+	return nil
+}
+
+// sync notes that the node syncs a file.
+func (l *ledger) sync(id fileID) {
+	l.update(func() error {
+		if f := l.files[id]; f != nil {
+			return l.copy(f)
+		}
+		return nil
+	})
+}
+
+func (l *ledger) syncAll() { l.syncInodes(nil) }
+
+// syncInodes notes that the node syncs the files with some inodes. A layered file system may show
+// other numbers for a mapping than for its file, so all files count as synced if none has one.
+func (l *ledger) syncInodes(inodes []uint64) {
+	l.update(func() error {
+		isAny := false
+		for id := range l.files {
+			isAny = isAny || slices.Contains(inodes, id.inode)
+		}
+		for id, f := range l.files {
+			if isAny && !slices.Contains(inodes, id.inode) {
+				continue
+			}
+			if err := l.copy(f); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+// doubt notes that data of a file may become durable without a sync.
+func (l *ledger) doubt(id fileID, why string) {
+	l.update(func() error {
+		if f := l.files[id]; f != nil {
+			f.doubt = why
+		}
+		return nil
+	})
+}
+
+// doubtAll notes that the node may sync any file without a report.
+func (l *ledger) doubtAll(why string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.blind = cmp.Or(l.blind, why)
+}

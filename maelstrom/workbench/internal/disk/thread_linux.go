@@ -1,0 +1,95 @@
+package disk
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"strings"
+
+	"github.com/prometheus/procfs"
+	"golang.org/x/sys/unix"
+)
+
+// thread is the ID of a thread that waits in a system call. Its methods find out what the call's
+// arguments refer to. A bad argument is no error, because the call then fails and changes nothing.
+type thread uint32
+
+func (t thread) proc(name string) string { return fmt.Sprintf("/proc/%d/%s", t, name) }
+
+func (t thread) descriptor(fd int32) string { return t.proc(fmt.Sprint("fd/", fd)) }
+
+// file returns the file that a descriptor is open on.
+func (t thread) file(fd uint64) (fileID, error) {
+	info, err := os.Stat(t.descriptor(int32(fd)))
+	if err != nil {
+		return fileID{}, t.unlessClosed(err)
+	}
+	return idOf(info), nil
+}
+
+// unlessClosed drops the error for a descriptor that is not open. /proc may also hide the thread.
+func (t thread) unlessClosed(err error) error {
+	if errors.Is(err, fs.ErrNotExist) {
+		_, err = os.Stat(t.proc("fd"))
+	}
+	return err
+}
+
+// read copies the thread's memory, as far as it is mapped.
+func (t thread) read(into []byte, address uint64) (int, error) {
+	memory, err := os.Open(t.proc("mem"))
+	if err != nil {
+		return 0, err
+	}
+	defer memory.Close()
+	n, _ := unix.Pread(int(memory.Fd()), into, int64(address))
+	return max(n, 0), nil
+}
+
+// path returns a path by which the bench reaches the file that the thread names.
+func (t thread) path(dir int32, address uint64) (string, error) {
+	buffer := make([]byte, unix.PathMax)
+	n, err := t.read(buffer, address)
+	if err != nil {
+		return "", err
+	}
+	text, _, _ := bytes.Cut(buffer[:n], []byte{0})
+	path := string(text)
+	for own, name := range map[string]string{
+		"/proc/self/": "", "/proc/thread-self/": "", "/dev/fd/": "fd/",
+	} {
+		if rest, found := strings.CutPrefix(path, own); found {
+			return t.proc(name + rest), nil
+		}
+	}
+	if strings.HasPrefix(path, "/") {
+		return path, nil
+	}
+	link := t.proc("cwd")
+	if dir != unix.AT_FDCWD {
+		link = t.descriptor(dir)
+	}
+	base, err := os.Readlink(link)
+	if err != nil {
+		return "", t.unlessClosed(err)
+	}
+	return base + "/" + path, nil // Join would resolve ".." without regard to symbolic links
+}
+
+// mappedInodes returns the inodes of the files that a range of memory maps.
+func (t thread) mappedInodes(address, length uint64) (inodes []uint64, err error) {
+	process, err := procfs.NewProc(int(t))
+	if err != nil {
+		return nil, err
+	}
+	mappings, err := process.ProcMaps()
+	for _, m := range mappings {
+		overlaps := uint64(m.StartAddr) < address+length && address < uint64(m.EndAddr)
+		if overlaps && m.Inode != 0 {
+			inodes = append(inodes, m.Inode)
+		}
+	}
+	return inodes, err
+}

@@ -1,0 +1,33 @@
+package options
+
+import (
+	"fmt"
+	"slices"
+
+	"maelraft/maelstrom/workbench/internal/disk"
+	"maelraft/maelstrom/workbench/internal/faultplan"
+)
+
+func (o Request) hasDiskFault() bool { return slices.ContainsFunc(o.faults(), faultplan.OnDisks) }
+
+// validateDisks rejects a fault of disks that could not take effect.
+func (o Request) validateDisks() error {
+	if o.hasUnreadStream() {
+		return nil // Resolve reads the plan, and validates again
+	}
+	o = o.ReadPlan()
+	getsDirectory := o.DataFlag != "" || (o.Bin == "" && !o.HasNodeArg("{node}"))
+	for _, fault := range o.faults() {
+		if faultplan.OnDisks(fault) && !getsDirectory {
+			return fmt.Errorf("%s needs a directory that the bench gives to each node; name your "+
+				"program's flag for it, as in --data-flag=--data-dir", fault)
+		}
+		if !faultplan.WatchesSyncs(fault) {
+			continue
+		}
+		if err := disk.CanWatch(); err != nil {
+			return fmt.Errorf("%s is not available: %w", fault, err)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,112 @@
+package run
+
+import (
+	"fmt"
+	"path/filepath"
+	"slices"
+	"sync"
+	"time"
+
+	"maelraft/maelstrom/workbench/figures"
+	"maelraft/maelstrom/workbench/internal/disk"
+	"maelraft/maelstrom/workbench/internal/faultplan"
+	"maelraft/maelstrom/workbench/internal/store"
+	"maelraft/maelstrom/workbench/process"
+)
+
+// disks gives the nemesis the nodes' data directories, and collects what its faults do to them.
+type disks struct {
+	byNode map[string]*disk.Disk // empty in a test without faults of disks
+
+	mu      sync.Mutex
+	effects figures.Disks
+	failure error // of the first fault that has not had its full effect
+}
+
+// openDisks prepares the faults of disks, if the test has any. The bench watches the nodes' system
+// calls only if a fault needs that.
+func (b *bench) openDisks(cfg *process.Config) error {
+	names := b.Test.Faults.Names()
+	if !slices.ContainsFunc(names, faultplan.OnDisks) {
+		return nil
+	}
+	b.disks.byNode = map[string]*disk.Disk{}
+	for _, id := range cfg.Nodes {
+		dir := filepath.Join(b.dir.File(store.DataDir), id)
+		d, err := disk.New(dir, b.Test.Faults.Has(faultplan.PowerCut))
+		if err != nil {
+			return err
+		}
+		b.disks.byNode[id] = d
+	}
+	if slices.ContainsFunc(names, faultplan.WatchesSyncs) {
+		cfg.Launch = b.disks.watching(cfg.Launch)
+	}
+	return nil
+}
+
+// closeDisks adds the effects of the faults to the evidence. The nodes must have exited.
+func (b *bench) closeDisks() {
+	b.DiskFailure = b.disks.failure
+	for _, d := range b.disks.byNode {
+		d.Close()
+		watched := d.Watched()
+		b.disks.effects.DelayedSyncs += watched.Delayed
+		b.RefusedRing = b.RefusedRing || watched.RefusedRing
+	}
+}
+
+// watching returns a launcher whose nodes report their syncs to their disks.
+func (s *disks) watching(launch process.Launcher) process.Launcher {
+	return func(id string, args []string) (node *process.Running, err error) {
+		d := s.byNode[id]
+		stop, err := d.Watch(func() (err error) {
+			node, err = launch(id, args)
+			return err
+		})
+		if err != nil {
+			return nil, err
+		}
+		kill, pause := node.Kill, node.Pause
+		node.Kill = func() {
+			kill()
+			stop()
+		}
+		node.Pause = func(paused bool) {
+			if paused {
+				defer d.Hurry()()
+			}
+			pause(paused)
+		}
+		return node, nil
+	}
+}
+
+func (s *disks) CutPower(id string) {
+	outcome, err := s.byNode[id].CutPower()
+	s.noteFailure("cut the power of "+id, err)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, loss := range outcome.Lost {
+		s.effects.AddLoss(id+"/"+loss.File, loss.Bytes)
+	}
+	for _, doubt := range outcome.Kept {
+		s.effects.AddKept(id+"/"+doubt.File, doubt.Why)
+	}
+}
+
+func (s *disks) Wipe(id string) { s.noteFailure("wipe "+id, s.byNode[id].Wipe()) }
+
+func (s *disks) Slow(id string, delay time.Duration) {
+	if d := s.byNode[id]; d != nil {
+		d.Slow(delay)
+	}
+}
+
+func (s *disks) noteFailure(action string, err error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if err != nil && s.failure == nil {
+		s.failure = fmt.Errorf("the bench could not %s: %w", action, err)
+	}
+}
