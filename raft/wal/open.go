@@ -85,6 +85,10 @@ func (s *Storage) markUsed() error {
 	if err == nil {
 		_, err = f.Write([]byte(noteText))
 		cut := f.Truncate(int64(len(noteText))) // remove the preallocated zeros
+		if _, isReal := f.(*file); isReal {
+			// The storage needs only the name, but an operator reads the text.
+			err = errors.Join(err, f.Sync())
+		}
 		err = errors.Join(err, cut, f.Close(), s.FS.SyncDir())
 	}
 	if err != nil {

@@ -147,10 +147,12 @@ func (n *Nemesis) alternate(ctx context.Context, d *schedule, until time.Duratio
 		if f == nil {
 			due := max(at, restarted)
 			leader := n.leader(due, fresh)
-			f = n.startDrawn(d.begin(leader), due, leader)
+			if f = n.startDrawn(d.begin(leader), due, leader); f == nil {
+				return nil
+			}
 			continue
 		}
-		n.endDrawn(cmp.Or(n.Test, ctx), f, max(at, restarted))
+		n.endDrawn(cmp.Or(n.Test, ctx), f, max(at, f.from))
 		if len(f.Killed) > 0 {
 			restarted = n.Recorder.Now()
 		}
@@ -159,10 +161,14 @@ func (n *Nemesis) alternate(ctx context.Context, d *schedule, until time.Duratio
 	return f
 }
 
-// startDrawn injects a fault that is due at a time, and keeps it for Drawn.
+// startDrawn injects a fault that is due at a time, and keeps it for Drawn. It returns nil if
+// the load has ended while the fault waited for its nodes.
 func (n *Nemesis) startDrawn(e *episode, at time.Duration, leader string) *drawnFault {
 	e.Guess = n.guessOf(e, at)
 	n.start(e, leader)
+	if at = max(at, e.ready); e.ready >= n.Limit {
+		return nil
+	}
 	n.noteDrawn(e, false, at)
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -183,6 +189,9 @@ func (n *Nemesis) endDrawn(ctx context.Context, f *drawnFault, at time.Duration)
 func (n *Nemesis) start(e *episode, leader string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
+	if !n.awaitInit(e) {
+		return
+	}
 	if !n.confirm() { // a kill would remove the evidence against a pause
 		return
 	}

@@ -24,6 +24,7 @@ type fakeCluster struct {
 	weather network.Weather
 	running map[string]bool // nil if the test does not track it
 	paused  map[string]bool
+	delays  map[string]time.Duration // of the disks
 }
 
 func (s *fakeCluster) note(format string, args ...any) {
@@ -48,6 +49,28 @@ func (s *fakeCluster) Kill(id string) {
 	}
 }
 
+func (s *fakeCluster) CutPower(id string) { s.damage("cut the power of", id) }
+
+func (s *fakeCluster) Wipe(id string) { s.damage("wipe", id) }
+
+func (s *fakeCluster) damage(verb, id string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.note("%s %s", verb, id)
+	if s.running[id] {
+		s.note("which was alive")
+	}
+}
+
+func (s *fakeCluster) Slow(id string, delay time.Duration) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.delays[id] != delay {
+		s.note("delay %s by %v", id, delay)
+		s.delays[id] = delay
+	}
+}
+
 func (s *fakeCluster) Restart(id string) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -67,6 +90,12 @@ func (s *fakeCluster) Init(_ context.Context, id string) error {
 		s.mu.Lock()
 		if s.paused[id] {
 			s.note("init %s, which was paused", id)
+		}
+		if s.running != nil && !s.running[id] {
+			s.note("init %s, which was dead", id)
+		}
+		if s.delays[id] > 0 {
+			s.note("init %s, which was slow", id)
 		}
 		s.mu.Unlock()
 		time.Sleep(10 * time.Millisecond)
@@ -93,7 +122,8 @@ func TestFaultsOverlap(t *testing.T) {
 			s := &fakeCluster{running: set(nodes), paused: map[string]bool{}}
 			h := history.NewRecorder()
 			h.Begin()
-			n := &Nemesis{Target: s, Nodes: nodes, Recorder: h, Limit: time.Minute, Board: &members.Board{Now: h.Now}}
+			n := &Nemesis{Target: s, Disks: s, Nodes: nodes, Recorder: h, Limit: time.Minute}
+			n.Board = &members.Board{Now: h.Now}
 			var wg sync.WaitGroup
 			for _, d := range NewDisturbances(names, nodes, time.Second, seed) {
 				wg.Go(func() { n.Run(t.Context(), d) })

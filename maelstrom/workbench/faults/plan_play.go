@@ -94,7 +94,7 @@ func (n *Nemesis) playStart(s step, rest agenda, seed uint64) step {
 	if s.episode == nil {
 		s.episode = n.plannedEpisode(*s.line, leader, seed)
 	}
-	// The bench would take the kill of a starting node for a crash.
+	// The other lines go on while a kill waits for its nodes to start.
 	if n.isStarting(s.episode.Killed) || rest.owesRestart(s) {
 		s.at = n.Recorder.Now() + readyPoll
 		return s

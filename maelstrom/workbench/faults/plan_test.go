@@ -22,8 +22,9 @@ const planLimit = 4 * time.Second
 func disturb(t *testing.T, nodes []string, act func(*Nemesis)) (n *Nemesis) {
 	synctest.Test(t, func(t *testing.T) {
 		h, c := history.NewRecorder(), &fakeCluster{running: set(nodes), paused: map[string]bool{}}
+		c.delays = map[string]time.Duration{}
 		h.Begin()
-		n = &Nemesis{Target: c, Nodes: nodes, Recorder: h, Limit: planLimit}
+		n = &Nemesis{Target: c, Disks: c, Nodes: nodes, Recorder: h, Limit: planLimit}
 		n.Board = &members.Board{}
 		act(n)
 		if deeds := strings.Join(c.deeds, ", "); strings.Contains(deeds, "which was") {

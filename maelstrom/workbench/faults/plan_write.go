@@ -22,18 +22,31 @@ type drawnFault struct {
 // Drawn returns the lines of a plan with the faults that Run has drawn. Call it after each Run has
 // returned.
 func (n *Nemesis) Drawn() (lines []string) {
+	precision := n.precision()
 	byStart := func(a, b *drawnFault) int { return cmp.Compare(a.from, b.from) }
 	for _, f := range slices.SortedStableFunc(slices.Values(n.drawn), byStart) {
-		lines = append(lines, f.text(n.Nodes))
+		lines = append(lines, f.text(n.Nodes, precision))
 	}
 	return lines
 }
 
+// precision returns the unit of a stored plan. If two schedules kill, a node may or may not restart
+// between the end of one fault and the start of another, so rounding must keep their order.
+func (n *Nemesis) precision() time.Duration {
+	has := func(name string) bool {
+		return slices.ContainsFunc(n.drawn, func(f *drawnFault) bool { return f.Fault == name })
+	}
+	if has(Kill) && has(PowerCut) {
+		return time.Microsecond
+	}
+	return time.Millisecond
+}
+
 // text returns the fault as a line of a plan, with a comment on what the line does not say.
-func (f *drawnFault) text(nodes []string) string {
-	l := faultplan.Line{From: f.from.Truncate(time.Millisecond), Until: f.until}
+func (f *drawnFault) text(nodes []string, precision time.Duration) string {
+	l := faultplan.Line{From: f.from.Truncate(precision), Until: f.until}
 	if f.until != faultplan.End {
-		l.Until = f.until.Truncate(time.Millisecond)
+		l.Until = f.until.Truncate(precision)
 	}
 	l.Fault, l.Targets = f.effect(nodes)
 	switch {

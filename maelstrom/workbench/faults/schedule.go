@@ -27,6 +27,7 @@ type episode struct {
 	line     int           // of the plan, or 0 if the fault is drawn
 	share    float64       // of the messages, or 0 for the usual one
 	delay    time.Duration // of the Slow nodes, or 0 for the usual one
+	ready    time.Duration // until when its start has waited for the nodes' init, or 0
 	recorded bool          // the history has its start
 	began    time.Duration // the time of that start
 }

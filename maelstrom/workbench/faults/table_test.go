@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"maelraft/maelstrom/workbench/internal/faultplan"
 	"maelraft/maelstrom/workbench/protocol"
 )
 
@@ -89,8 +90,9 @@ func checkEpisode(t *testing.T, e *episode, nodes []string) {
 	if e.isEmpty() {
 		t.Fatalf("the fault has no effect: %+v", e)
 	}
-	if (len(e.Killed) > 0) != (e.Fault == Kill) || (len(e.Paused) > 0) != (e.Fault == Pause) {
-		t.Fatal("the bench recognizes kills and pauses only by the names kill and pause")
+	if (len(e.Killed) > 0) != faultplan.Kills(e.Fault) ||
+		(len(e.Paused) > 0) != (e.Fault == Pause) {
+		t.Fatal("the bench recognizes kills and pauses only by their names")
 	}
 	hit := checkTargets(t, e, nodes)
 	start, end := e.describe(false, nodes, hit, ""), e.describe(true, nodes, hit, "")

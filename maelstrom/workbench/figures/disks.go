@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"maelraft/maelstrom/internal/base/printable"
+	"maelraft/maelstrom/workbench/members"
 )
 
 // Disks says what the faults of disks have done. A file is named by its node and its path in the
@@ -17,6 +18,8 @@ type Disks struct {
 	Lost map[string]int64 `json:"lost_bytes,omitempty"`
 	// Kept says for some files why the bench did not know what was durable, and so took nothing.
 	Kept map[string]string `json:"kept,omitempty"`
+	// Wiped lists the nodes whose directories were emptied.
+	Wiped []string `json:"wiped,omitempty"`
 	// DelayedSyncs counts the syncs on slow disks.
 	DelayedSyncs int `json:"delayed_syncs,omitempty"`
 }
@@ -24,6 +27,7 @@ type Disks struct {
 // plus returns the sum of two tests, and changes neither.
 func (d Disks) plus(other Disks) Disks {
 	sum := Disks{DelayedSyncs: d.DelayedSyncs + other.DelayedSyncs}
+	sum.Wiped = members.SortedSet(slices.Concat(d.Wiped, other.Wiped))
 	for _, part := range []Disks{d, other} {
 		for file, bytes := range part.Lost {
 			sum.AddLoss(file, bytes)
@@ -54,8 +58,11 @@ func (d *Disks) AddKept(file, why string) {
 // maxFilesNamed is how many files a note names.
 const maxFilesNamed = 3
 
-// notes says what some power cuts have lost, and what they had to leave.
+// notes says what wipes and some power cuts have lost, and what the cuts had to leave.
 func (d Disks) notes(cuts int) (notes []string) {
+	if len(d.Wiped) > 0 {
+		notes = append(notes, "A wipe deleted the data of "+printable.List(d.Wiped)+".")
+	}
 	subject := "The power cuts"
 	if cuts == 1 {
 		subject = "The power cut"

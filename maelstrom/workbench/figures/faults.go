@@ -119,7 +119,7 @@ func (f *Faults) Add(other Faults) {
 const maxGuesses = 2
 
 // GuessNotes says where the faults differed from those that were requested, which matters for every
-// verdict. It returns the first Guesses, a count of the rest, Late, and what power cuts have lost.
+// verdict. It returns the first Guesses, a count of the rest, Late, and what the disks have lost.
 func (f Faults) GuessNotes() []string {
 	notes := slices.Clone(f.Guesses)
 	if more := len(notes) - maxGuesses; more > 0 {

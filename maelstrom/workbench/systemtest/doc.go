@@ -13,5 +13,6 @@
 //	mistake      a faulty sketch, the advice that it must get, and its last screen
 //	disk         a sketch for any workload, whose disk loses updates in a kill
 //	raft         a plain Raft with optional bugs, for the scenarios
+//	ring         a request for io_uring
 //	files        helpers that read and write files
 package systemtest

@@ -29,6 +29,9 @@ func TestMain(m *testing.M) {
 	if len(os.Args) > 2 && os.Args[1] == toyFlag {
 		os.Exit(runToy(os.Args[2], os.Args, newGate(), os.Stdin, os.Stdout, os.Stderr))
 	}
+	if len(os.Args) > 4 && os.Args[1] == journalFlag {
+		os.Exit(runJournal(os.Args[2], os.Args[4]))
+	}
 	if os.Getenv(commandVariable) != "" {
 		cli.Run(cli.NewParser("maelraft", &struct {
 			Test   workbench.TestCommand   `cmd:""`

@@ -1,12 +1,16 @@
 package diagnosis
 
 import (
+	"errors"
 	"slices"
 	"strings"
 
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/history"
 	"maelraft/maelstrom/workbench/internal/faultplan"
+	"maelraft/maelstrom/workbench/internal/subject"
+	"maelraft/maelstrom/workbench/process"
+	"maelraft/maelstrom/workbench/report"
 )
 
 // This file explains data that is missing after a power cut or a wipe.
@@ -14,6 +18,8 @@ import (
 const (
 	adviceSync = "The power cut lost data that was written, but not synced. Sync it (fsync or " +
 		"fdatasync) before you reply, and before you send a message that depends on it."
+	adviceRecover = "The node must start from any files that a power cut can leave. Sync a new " +
+		"file before you rename it or depend on it, and ignore an incomplete last record."
 	adviceWipe = "The wipe destroyed all that its nodes had stored, so this is no fault of their " +
 		"storage. Only copies at other nodes survive a wipe, and a node that starts empty must " +
 		"get them back before it serves or votes."
@@ -49,6 +55,23 @@ func (r *run) hasLostUnsynced(node string) bool {
 		}
 	}
 	return false
+}
+
+// failedRecovery finds a node that has crashed while it loaded what a power cut had left.
+func failedRecovery(r *run, f report.Finding) explanation {
+	var crash *process.CrashError
+	if f.Subject.Kind != subject.Failure || !errors.As(r.failure, &crash) {
+		return explanation{}
+	}
+	kill := last(r.Kills(crash.Node))
+	hasRecovered := slices.ContainsFunc(r.Ops, func(op *history.Op) bool {
+		return op.Node == crash.Node && op.Invoked.Index > kill.Index && op.Served()
+	})
+	hasLost := faultOf(r.History, kill) == faultplan.PowerCut && r.hasLostUnsynced(crash.Node)
+	if hasRecovered || !hasLost {
+		return explanation{}
+	}
+	return explanation{advice: adviceRecover, atAnySpeed: true}
 }
 
 // lostWithDisk finds a fault of a disk between the operations of an anomaly.

@@ -75,7 +75,7 @@ var workloadRules = []rule{
 }
 
 // rules lists all rules. A cause that can explain other findings precedes their causes.
-var rules = slices.Concat(startRules, raftRules, workloadRules)
+var rules = slices.Concat(startRules, []rule{failedRecovery}, raftRules, workloadRules)
 
 // Groups of anomalies. A name stands for its process and realtime variants too.
 var (

@@ -20,13 +20,15 @@ func (t thread) proc(name string) string { return fmt.Sprintf("/proc/%d/%s", t, 
 
 func (t thread) descriptor(fd int32) string { return t.proc(fmt.Sprint("fd/", fd)) }
 
-// file returns the file that a descriptor is open on.
+// file returns the file that a descriptor is open on. It does not ask for the file's times: Linux
+// would then give the next write a new time, which makes the next sync slower.
 func (t thread) file(fd uint64) (fileID, error) {
-	info, err := os.Stat(t.descriptor(int32(fd)))
+	var stat unix.Statx_t
+	err := unix.Statx(unix.AT_FDCWD, t.descriptor(int32(fd)), 0, unix.STATX_INO, &stat)
 	if err != nil {
 		return fileID{}, t.unlessClosed(err)
 	}
-	return idOf(info), nil
+	return fileID{unix.Mkdev(stat.Dev_major, stat.Dev_minor), stat.Ino}, nil
 }
 
 // unlessClosed drops the error for a descriptor that is not open. /proc may also hide the thread.

@@ -71,6 +71,29 @@ func TestOwnNodeKeepsMaxOutage(t *testing.T) {
 	}
 }
 
+// The other nodes have the data, and give it back.
+func TestOwnNodeSurvivesAWipedMinority(t *testing.T) {
+	first := testseed.Get(t)
+	for i := range max(short.Runs(*planCount/2), 1) {
+		seed := first + i
+		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
+			t.Parallel()
+			d := newDraws(seed)
+			d.nodes, d.seconds = oneOf(d, 3, 5), 6
+			victims := oneOf(d, "leader", "follower")
+			if d.nodes == 5 {
+				victims += oneOf(d, "", " follower")
+			}
+			from := 500 + d.IntN(2000)
+			plan := fmt.Sprintf("%dms %dms wipe %s", from, from+oneOf(d, 0, 50, 1000), victims)
+			flags := fmt.Sprintf("%s --rate 100 --final-reads --seed %d", d.flags(), seed)
+			if r, text := playPlan(t, plan, flags); r.Verdict != checker.Valid {
+				t.Errorf("%s; the plan:\n%s\n%s", flags, plan, text)
+			}
+		})
+	}
+}
+
 // The nodes need no majority for echo and unique-ids.
 func TestPlanWithoutAMajorityIsUnknown(t *testing.T) {
 	for _, workload := range workloads[:8] {

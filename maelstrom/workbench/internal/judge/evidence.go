@@ -36,8 +36,9 @@ type Evidence struct {
 	Scenarios   []report.Scenario
 	Stalls      []string      // describe the nodes that left input unread or a line unfinished
 	AllMessages network.Stats // of all phases
-	DiskFailure error         // why a fault of a disk has not had its full effect
-	RefusedRing bool          // see disk.Watched
+	Disks       figures.Disks
+	DiskFailure error // why a fault of a disk has not had its full effect
+	RefusedRing bool  // see disk.Watched
 
 	// Judge and Stored.Causes add the rest before they apply the rules.
 	checked checker.Result

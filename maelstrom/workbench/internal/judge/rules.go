@@ -24,6 +24,7 @@ var rules = []func(*Evidence) []cause{
 	muteNode,          // strictly invalid, or unknown if the machine had no idle CPU time
 	violations,        // strictly invalid
 	failure,           // unknown
+	crashAfterLoss,    // strictly invalid
 	longOutage,        // strictly invalid
 	outage,            // strictly invalid
 	unservedFinals,    // strictly invalid

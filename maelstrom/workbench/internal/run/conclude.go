@@ -141,7 +141,7 @@ func (b *bench) facts() *figures.Facts {
 		End: b.End, Samples: b.board.All(), Late: &clock.Lateness{}, Latency: t.Faults.Delay.Mean,
 		ChangesMembers: t.Faults.Has(faults.Members), Patience: t.Load.ReplyTimeout,
 		ElectionTimeout: t.Nodes.ElectionTimeout, Phases: []faults.Phase{{}},
-		Processor: b.processor, Disks: b.disks.effects,
+		Processor: b.processor, Disks: b.Disks,
 	}
 	isAfterLoad := func(s members.Sample) bool { return s.At > b.End }
 	f.Leaders = slices.DeleteFunc(b.leaders(), isAfterLoad)

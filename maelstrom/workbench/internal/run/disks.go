@@ -11,6 +11,7 @@ import (
 	"maelraft/maelstrom/workbench/internal/disk"
 	"maelraft/maelstrom/workbench/internal/faultplan"
 	"maelraft/maelstrom/workbench/internal/store"
+	"maelraft/maelstrom/workbench/members"
 	"maelraft/maelstrom/workbench/process"
 )
 
@@ -47,11 +48,11 @@ func (b *bench) openDisks(cfg *process.Config) error {
 
 // closeDisks adds the effects of the faults to the evidence. The nodes must have exited.
 func (b *bench) closeDisks() {
-	b.DiskFailure = b.disks.failure
+	b.Disks, b.DiskFailure = b.disks.effects, b.disks.failure
 	for _, d := range b.disks.byNode {
 		d.Close()
 		watched := d.Watched()
-		b.disks.effects.DelayedSyncs += watched.Delayed
+		b.Disks.DelayedSyncs += watched.Delayed
 		b.RefusedRing = b.RefusedRing || watched.RefusedRing
 	}
 }
@@ -95,7 +96,12 @@ func (s *disks) CutPower(id string) {
 	}
 }
 
-func (s *disks) Wipe(id string) { s.noteFailure("wipe "+id, s.byNode[id].Wipe()) }
+func (s *disks) Wipe(id string) {
+	s.noteFailure("wipe "+id, s.byNode[id].Wipe())
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.effects.Wiped = members.SortedSet(append(s.effects.Wiped, id))
+}
 
 func (s *disks) Slow(id string, delay time.Duration) {
 	if d := s.byNode[id]; d != nil {

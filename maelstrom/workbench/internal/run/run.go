@@ -148,8 +148,8 @@ func (b *bench) run(ctx context.Context) (_ store.Result, err error) {
 }
 
 // finish ends a test for which b.test returned err. The test gets a verdict in spite of an error
-// if a node has violated the protocol, if the user interrupted the load, or if starvation may have
-// caused the error.
+// if a node has violated the protocol or has not survived a power cut, if the user interrupted the
+// load, or if starvation or the lack of io_uring may have caused the error.
 func (b *bench) finish(ctx context.Context, err error) (store.Result, error) {
 	violation, malformed := (*protocol.Violation)(nil), (*workload.Malformed)(nil)
 	b.Stopped = ctx.Err() != nil && b.End > 0
@@ -158,7 +158,7 @@ func (b *bench) finish(ctx context.Context, err error) (store.Result, error) {
 	case err == nil || b.Stopped || b.Aborted:
 	case ctx.Err() != nil || errors.As(err, &badOption):
 		return b.abort(err)
-	case b.Violated():
+	case b.Violated() || b.IsCrashAfterLoss(err):
 		b.Aborted, b.Failure = true, err
 	case b.RefusedRing && b.End == 0:
 		return b.concludeUnstarted(err), nil

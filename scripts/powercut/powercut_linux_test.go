@@ -1,0 +1,122 @@
+package powercut
+
+import (
+	"encoding/json"
+	"errors"
+	"flag"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+)
+
+var (
+	bin   = flag.String("bin", "", "the absolute path of maelraft; without it, the tests skip")
+	seeds = flag.Int("seeds", 1, "how many tests each node takes")
+)
+
+// nodes has the arguments that select each of our nodes.
+var nodes = map[string]string{"full": "", "minimal": "-- minimal"}
+
+// syncsOfLogs has, for a file of each node, the sync of its log and a replacement without it.
+var syncsOfLogs = map[string][2]string{
+	"raft/wal/seal.go":             {"s.file.Sync()", "error(nil)"},
+	"maelstrom/minimal/minimal.go": {"return n.journal.Sync()", "return nil"},
+}
+
+func TestNodesSurvivePowerCuts(t *testing.T) {
+	dir := workDir(t)
+	if out, err := exec.Command("cp", *bin, filepath.Join(dir, "maelraft")).CombinedOutput(); err != nil {
+		t.Fatal(err, string(out))
+	}
+	for name, args := range nodes {
+		for seed := 1; seed <= *seeds; seed++ {
+			code, out := runBench(t, dir, seed, args)
+			if code != 0 || !strings.Contains(out, "power-cut)") {
+				t.Errorf("the %s node, seed %d: exit code %d\n%s", name, seed, code, out)
+			}
+		}
+	}
+}
+
+func TestNodesWithoutTheirSyncFail(t *testing.T) {
+	dir := workDir(t)
+	buildWithoutSyncs(t, dir)
+	for name, args := range nodes {
+		failed := 0
+		for seed := 1; seed <= *seeds; seed++ {
+			code, out := runBench(t, dir, seed, args)
+			if code == 1 && strings.Contains(out, "lost what was not synced") {
+				failed++
+				continue
+			}
+			t.Logf("the %s node, seed %d: exit code %d\n%s", name, seed, code, out)
+		}
+		t.Logf("the %s node is invalid in %d of %d tests", name, failed, *seeds)
+		if 10*failed < 9**seeds {
+			t.Errorf("the %s node passes too often", name)
+		}
+	}
+}
+
+// workDir returns a directory in which any user may write.
+func workDir(t *testing.T) string {
+	if *bin == "" {
+		t.Skip("run make power-cut")
+	}
+	t.Parallel()
+	dir := t.TempDir()
+	if err := errors.Join(os.Chmod(filepath.Dir(dir), 0o755), os.Chmod(dir, 0o777)); err != nil {
+		t.Fatal(err)
+	}
+	return dir
+}
+
+// buildWithoutSyncs builds maelraft into a directory, with the changes in syncsOfLogs.
+func buildWithoutSyncs(t *testing.T, dir string) {
+	root, err := filepath.Abs("../..")
+	replace := map[string]string{}
+	for file, change := range syncsOfLogs {
+		source, readErr := os.ReadFile(filepath.Join(root, file))
+		if strings.Count(string(source), change[0]) != 1 {
+			t.Fatalf("%s must have %q once; %v", file, change[0], readErr)
+		}
+		changed := filepath.Join(dir, filepath.Base(file))
+		text := strings.Replace(string(source), change[0], change[1], 1)
+		err = errors.Join(err, os.WriteFile(changed, []byte(text), 0o644))
+		replace[filepath.Join(root, file)] = changed
+	}
+	overlay, _ := json.Marshal(map[string]any{"Replace": replace})
+	overlayFile := filepath.Join(dir, "overlay.json")
+	err = errors.Join(err, os.WriteFile(overlayFile, overlay, 0o644))
+	build := exec.Command("go", "build", "-overlay", overlayFile, "-o", dir+"/maelraft", ".")
+	build.Dir = root
+	if out, buildErr := build.CombinedOutput(); errors.Join(err, buildErr) != nil {
+		t.Fatal(err, buildErr, string(out))
+	}
+}
+
+// runBench tests a node of the maelraft in a directory, as a user who is not root.
+func runBench(t *testing.T, dir string, seed int, nodeArgs string) (code int, output string) {
+	t.Helper()
+	flags := fmt.Sprintf("test --bin ./maelraft --data-flag=--data-dir --node-count 3 --rate 50 "+
+		"--nemesis power-cut,partition --nemesis-interval 1 --time-limit 15 --final-reads "+
+		"--seed %d %s", seed, nodeArgs)
+	cmd := exec.Command("./maelraft", strings.Fields(flags)...)
+	cmd.Dir = dir
+	if os.Geteuid() == 0 {
+		const nobody = 65534
+		cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: nobody, Gid: nobody}}
+	}
+	out, err := cmd.CombinedOutput()
+	if cmd.ProcessState == nil {
+		t.Fatal(err)
+	}
+	if strings.Contains(string(out), "power-cut is not available") {
+		t.Skip(string(out))
+	}
+	return cmd.ProcessState.ExitCode(), string(out)
+}
