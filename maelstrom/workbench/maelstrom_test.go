@@ -53,7 +53,7 @@ func TestMaelstromRepeatCommand(t *testing.T) {
 	const line = "--workload txn-rw-register --bin node --topology line --key-count 3 " +
 		"--max-txn-length 2 --max-writes-per-key 9 --consistency-models read-committed " +
 		"--nodes a,b --concurrency 3n --rate 0.5 --time-limit 7 --latency 8 --latency-dist uniform " +
-		"--nemesis partition --nemesis-interval 0.25 --availability total --test-count 2 " +
+		"--nemesis partition,kill,pause --nemesis-interval 0.25 --availability total --test-count 2 " +
 		"--seed 6 --log-stderr --log-net-send --log-net-recv -- --fast"
 	o, err := parseMaelstrom(strings.Fields(line))
 	if got := o.Command(); err != nil || got != "maelraft maelstrom test "+line {
@@ -68,7 +68,7 @@ func TestMaelstromRefusals(t *testing.T) {
 		"--bin b -w echo --node-count 0":           ExitBadArguments,
 		"--bin b -w echo --time-limit 1.5":         ExitBadArguments,
 		"--bin b -w echo --rate -1":                ExitBadArguments,
-		"--bin b -w echo --nemesis partition,kill": ExitBadArguments,
+		"--bin b -w echo --nemesis partition,loss": ExitBadArguments,
 		"--bin b -w echo --nemesis ,":              ExitBadArguments,
 		"--bin b -w echo --maelstrom-quirks":       ExitBadArguments,
 		"--bin b -w echo arg --topology":           ExitBadArguments,

@@ -1,6 +1,10 @@
 package faults
 
-import "maelraft/maelstrom/workbench/members"
+import (
+	"math/rand/v2"
+
+	"maelraft/maelstrom/workbench/members"
+)
 
 // Targets of a kill or a pause, all equally likely. If no leader is known, hitOne replaces
 // hitLeader.
@@ -35,6 +39,25 @@ func (d *schedule) victims(e *episode, leader string) []string {
 		return []string{leader}
 	}
 	return order[:1]
+}
+
+// drawNodeSpec draws the targets of a kill or a pause as Maelstrom does, and returns them with
+// Jepsen's name for their kind. The six kinds are equally likely. A minority may have no node.
+func drawNodeSpec(draws *rand.Rand, nodes []string) (spec any, targets []string) {
+	n := len(nodes)
+	kinds := []struct {
+		spec  any
+		count int
+	}{
+		{nil, 1 + draws.IntN(n)},
+		{hitOne, 1},
+		{"minority-third", (n - 1) / 3},
+		{hitMinority, members.Majority(n) - 1},
+		{hitMajority, members.Majority(n)},
+		{hitAll, n},
+	}
+	kind := kinds[draws.IntN(len(kinds))]
+	return kind.spec, shuffled(draws, nodes)[:kind.count]
 }
 
 // one draws a node.

@@ -115,8 +115,8 @@ func (h *History) hasFinal() bool {
 }
 
 // findNodes assigns a node to each operation. Jepsen assigns threads to nodes round-robin, and a
-// thread never changes its node. Node names appear only in the test's options and in partition
-// notes; without those, each thread is treated as a node of its own.
+// thread never changes its node. Node names appear only in the test's options and in the notes
+// of faults; without those, each thread is treated as a node of its own.
 func (h *History) findNodes(test TestOptions) {
 	threads := test.Concurrency
 	if len(h.Nodes) == 0 {

@@ -340,7 +340,11 @@ func (r *Reader) finish() *History {
 	for _, o := range h.Ops {
 		o.Untimed = r.clientLacksTime
 	}
-	h.inferMissing(r.Test, !r.lacksTime)
+	test := r.Test
+	if nodes := h.translateProcessFaults(); len(test.Nodes) == 0 {
+		test.Nodes = nodes
+	}
+	h.inferMissing(test, !r.lacksTime)
 	return h
 }
 

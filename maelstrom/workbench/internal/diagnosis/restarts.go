@@ -32,20 +32,41 @@ const (
 const adviceStore = "The data does not survive a restart. Store it before you acknowledge it, " +
 	"and load it at the start."
 
+const hadNoDirectory = "The killed nodes had no data directory, so they forgot what they had " +
+	"acknowledged. "
+
 // restartAdvice returns the advice for data that a kill has destroyed. The remedy is for the
 // node's author, and cannot work unless the node has a place for its data.
 func (r *run) restartAdvice(remedy string) string {
+	if r.lacksDataFlag {
+		return r.restartAdviceForMaelstrom(remedy)
+	}
 	place := ""
 	if r.hasNodeArgs {
 		place = " It goes before -- and the node's arguments."
 	}
 	switch r.storage {
 	case InMemory:
-		return "The killed nodes had no data directory, so they forgot what they had " +
-			"acknowledged. Add --data-flag=--data-dir to give each node one." + place
+		return hadNoDirectory + "Add --data-flag=--data-dir to give each node one." + place
 	case UnknownStorage:
 		return remedy + " The bench gave the nodes no data directory, and cannot tell whether " +
 			"they have their own. --data-flag=--data-dir passes one; name your node's flag." + place
+	}
+	return remedy
+}
+
+// restartAdviceForMaelstrom is restartAdvice for maelstrom test.
+func (r *run) restartAdviceForMaelstrom(remedy string) string {
+	switch r.storage {
+	case InMemory:
+		words := `--data-dir "$(mktemp -d)/{node}"`
+		if !r.hasNodeArgs {
+			words = "-- " + words
+		}
+		return hadNoDirectory + "To give each node a new one, end the command with " + words
+	case UnknownStorage:
+		return remedy + " Maelstrom gives the nodes no data directory. Pass a new one for each " +
+			"test among their arguments, after --, and name each node's files after its node_id."
 	}
 	return remedy
 }

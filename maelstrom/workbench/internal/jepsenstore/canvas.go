@@ -19,16 +19,19 @@ const (
 	white ink = iota
 	black
 	gridInk
-	faultInk
+	partitionInk
+	killInk
+	pauseInk
 	okInk
 	infoInk
 	failInk
 	quantileInk // the first of four
 )
 
-// palette has Jepsen's colors for outcomes and quantiles.
+// palette has Jepsen's colors for outcomes and quantiles, and tints of those for faults.
 var palette = color.Palette{
-	rgb(0xffffff), rgb(0x000000), rgb(0xe4e4e4), rgb(0xf5edcb),
+	rgb(0xffffff), rgb(0x000000), rgb(0xe4e4e4),
+	rgb(0xf5edcb), rgb(0xf5d6d4), rgb(0xd4dcf5),
 	rgb(0x5aa7f0), rgb(0xffa400), rgb(0xff1e90),
 	rgb(0x2e8b57), rgb(0x1e50e0), rgb(0xa020f0), rgb(0xe02020),
 }

@@ -6,7 +6,6 @@ import (
 	"os"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/tidwall/gjson"
@@ -43,10 +42,16 @@ func eachEvent(path string, handle func(event)) error {
 	lines.Buffer(make([]byte, bufferSize), math.MaxInt)
 	for lines.Scan() {
 		e := parseEvent(lines.Text())
-		header := e.kind == ""
-		if !header && e.phase != history.Setup && (e.process != history.Nemesis || isFault(e.f)) {
-			handle(e)
+		if header := e.kind == ""; header || e.phase == history.Setup {
+			continue
 		}
+		if e.process == history.Nemesis && !isWritten(e.f) {
+			continue
+		}
+		if e.f == history.JepsenNote {
+			e.f, e.value = e.value.Get("f").Str, e.value.Get("value")
+		}
+		handle(e)
 	}
 	return lines.Err()
 }
@@ -82,8 +87,10 @@ func parseEvent(line string) (e event) {
 	return e
 }
 
-// isFault reports whether a note is the start or the end of a fault.
-func isFault(f string) bool { return strings.HasPrefix(f, "start-") || strings.HasPrefix(f, "stop-") }
+// isWritten reports whether Maelstrom's history has a line for a note.
+func isWritten(f string) bool {
+	return f == history.JepsenNote || f == "start-partition" || f == "stop-partition"
+}
 
 // format writes the events of one history as Jepsen does.
 type format struct {
@@ -99,7 +106,7 @@ func newFormat(h *history.History) format {
 		}
 	}
 	for _, n := range h.Notes {
-		if !isFault(n.F) {
+		if !isWritten(n.F) {
 			f.omitted = append(f.omitted, n.Index)
 		}
 	}
@@ -210,7 +217,7 @@ func appendRange(b []byte, item gjson.Result) []byte {
 	return strconv.AppendInt(b, to, 10)
 }
 
-// appendFault appends the outcome of a nemesis operation.
+// appendFault appends the value of an event of the nemesis.
 func appendFault(b []byte, e event) []byte {
 	switch e.f {
 	case "stop-partition":
@@ -226,7 +233,18 @@ func appendFault(b []byte, e event) []byte {
 		})
 		return append(b, ']')
 	}
-	return appendJSON(b, e.value)
+	if e.value.IsObject() { // the status of each target of a kill or a pause
+		return appendElements(b, e.value, appendKeyword)
+	}
+	return appendKeyword(b, e.value)
+}
+
+// appendKeyword appends a string as a keyword.
+func appendKeyword(b []byte, v gjson.Result) []byte {
+	if v.Type != gjson.String {
+		return appendJSON(b, v)
+	}
+	return append(append(b, ':'), v.Str...)
 }
 
 // writeHistory writes history.edn or history.txt, whichever appendEvent formats.

@@ -220,7 +220,14 @@ func TestFaultPeriods(t *testing.T) {
 		h.Notes = append(h.Notes,
 			history.Note{Moment: history.Moment{Time: time.Duration(i) * time.Second}, F: f})
 	}
-	if got, want := faultPeriods(h, 9), [][2]float64{{1, 2}, {3, 9}}; !slices.Equal(got, want) {
-		t.Errorf("got %v, want %v", got, want)
+	h.Notes = append(h.Notes, history.Note{Moment: history.Moment{Time: 4e9}, F: "start-pause"})
+	all := shades(h, 9)
+	if len(all) != 2 || all[0].ink == all[1].ink {
+		t.Fatalf("the shades are %v", all)
+	}
+	for i, want := range [][][2]float64{{{1, 2}, {3, 9}}, {{4, 9}}} {
+		if got := all[i].periods; !slices.Equal(got, want) {
+			t.Errorf("%s: got %v, want %v", all[i].fault, got, want)
+		}
 	}
 }

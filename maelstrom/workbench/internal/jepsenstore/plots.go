@@ -7,7 +7,6 @@ import (
 	"maps"
 	"math"
 	"slices"
-	"strings"
 	"time"
 
 	"maelraft/maelstrom/workbench/history"
@@ -151,9 +150,13 @@ func (p plot) draw(h *history.History) canvas {
 	c, end := newCanvas(), duration(h)
 	x, y := p.axes(end)
 	column := func(seconds float64) int { return x.place(seconds, frameLeft, frameRight) }
-	faults := faultPeriods(h, end)
-	for _, period := range faults {
-		c.fill(image.Rect(column(period[0]), frameTop, column(period[1]), frameBottom), faultInk)
+	faults := shades(h, end)
+	for i, s := range faults { // each kind has its own row, because faults overlap
+		height := (frameBottom - frameTop) / len(faults)
+		top := frameTop + i*height
+		for _, period := range s.periods {
+			c.fill(image.Rect(column(period[0]), top, column(period[1]), top+height), s.ink)
+		}
 	}
 	c.frame(x, y)
 	c.text(image.Pt((frameLeft+frameRight)/2, frameTop/2), alignCenter, h.Workload+" "+p.title)
@@ -169,7 +172,7 @@ func (p plot) draw(h *history.History) canvas {
 			last = here
 		}
 	}
-	c.legend(p.series, len(faults) > 0)
+	c.legend(p.series, faults)
 	return c
 }
 
@@ -191,32 +194,53 @@ func (c canvas) frame(x, y axis) {
 	c.text(image.Pt((frameLeft+frameRight)/2, plotHeight-textHeight), alignCenter, "Time (s)")
 }
 
-func (c canvas) legend(all []series, faults bool) {
+func (c canvas) legend(all []series, faults []shade) {
 	at, indent := image.Pt(frameRight+textHeight, frameTop), image.Pt(textHeight, 0)
 	for _, s := range all {
 		c.marker(at, s.shape, s.ink)
 		c.text(at.Add(indent), alignLeft, s.name)
 		at.Y += textHeight
 	}
-	if faults {
-		c.fill(image.Rectangle{Min: at, Max: at}.Inset(-2*markerRadius), faultInk)
-		c.text(at.Add(indent), alignLeft, "nemesis")
+	for _, s := range faults {
+		c.fill(image.Rectangle{Min: at, Max: at}.Inset(-2*markerRadius), s.ink)
+		c.text(at.Add(indent), alignLeft, s.fault)
+		at.Y += textHeight
 	}
 }
 
-// faultPeriods returns the start and the end of each fault, in seconds and up to end.
-func faultPeriods(h *history.History, end float64) (periods [][2]float64) {
-	active := map[string]int{} // indexes into periods
+// shade is how the plots show one kind of fault.
+type shade struct {
+	fault   string
+	ink     ink
+	periods [][2]float64 // the start and the end of each fault, in seconds
+}
+
+// shades returns the kinds of fault that a history has, with their periods up to end.
+func shades(h *history.History, end float64) (all []shade) {
+	for _, s := range []shade{
+		{fault: "partition", ink: partitionInk},
+		{fault: "kill", ink: killInk},
+		{fault: "pause", ink: pauseInk},
+	} {
+		if s.periods = faultPeriods(h, s.fault, end); len(s.periods) > 0 {
+			all = append(all, s)
+		}
+	}
+	return all
+}
+
+// faultPeriods returns the start and the end of each fault of a kind, in seconds and up to end.
+func faultPeriods(h *history.History, fault string, end float64) (periods [][2]float64) {
+	active := false
 	for _, n := range h.Notes {
-		event, fault, _ := strings.Cut(n.F, "-")
 		at := min(n.Time.Seconds(), end)
-		switch i, isActive := active[fault]; {
-		case event == "start" && !isActive:
-			active[fault] = len(periods)
+		switch {
+		case n.F == "start-"+fault && !active:
 			periods = append(periods, [2]float64{at, end})
-		case event == "stop" && isActive:
-			periods[i][1] = at
-			delete(active, fault)
+			active = true
+		case n.F == "stop-"+fault && active:
+			periods[len(periods)-1][1] = at
+			active = false
 		}
 	}
 	return periods

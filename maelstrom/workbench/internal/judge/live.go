@@ -98,6 +98,7 @@ func (e *Evidence) Explain(r *report.Result, failure error) (atAnySpeed bool) {
 		run.LogDir = filepath.Join(e.Dir, store.LogsDir)
 		run.Storage = nodes.Storage
 		run.HasNodeArgs = len(nodes.Args) > 0
+		run.LacksDataFlag = e.Test.Output.AsMaelstrom
 	}
 	return diagnosis.Explain(r, run)
 }

@@ -48,8 +48,7 @@ func (o Request) setupConditions(t spec.Test) []string {
 	if o.NemesisPlan != "" {
 		faults = printable.Count(len(o.plan.Lines), "fault", "faults") + " from " + o.NemesisPlan
 	} else if names := o.faults(); len(names) > 0 {
-		faults = fmt.Sprintf("%s, each starting or ending every %g s on average",
-			strings.Join(names, ", "), o.NemesisInterval)
+		faults = o.drawnCondition(names)
 	}
 	lines := slices.Clone(o.Added.Purpose)
 	if len(o.Cluster) > 0 && IsKeyless(o.Workload) {
@@ -57,10 +56,9 @@ func (o Request) setupConditions(t spec.Test) []string {
 			"state    use a new cluster: data left by an earlier test is reported as an anomaly")
 	}
 	if o.kills() && !o.hasDirectories() && len(o.Cluster) == 0 && o.Scenario == "" {
-		lines = append(lines, "state    a killed node restarts without its data, "+
-			"unless its arguments or --data-flag give it a directory")
+		lines = append(lines, "state    a killed node restarts without its data, "+o.dataRemedy())
 	}
-	if o.Redeliver {
+	if t.Faults.Redeliver {
 		lines = append(lines,
 			"restart  a restarted node receives the oldest ten messages that it missed")
 	}
@@ -82,6 +80,26 @@ func (o Request) setupConditions(t spec.Test) []string {
 			"added    staleness: from %g s on, seq-kv is as stale as it may be", from.Seconds()))
 	}
 	return lines
+}
+
+// drawnCondition says how often the named faults come.
+func (o Request) drawnCondition(names []string) string {
+	if o.Added.AsMaelstrom { // kills and pauses share a schedule
+		names = strings.Split(strings.Replace(o.Nemesis, "kill,pause", "kill or pause", 1), ",")
+	}
+	return fmt.Sprintf("%s, each starting or ending every %g s on average",
+		strings.Join(names, ", "), o.NemesisInterval)
+}
+
+// dataRemedy says how a killed node gets a directory. maelstrom test has no --data-flag.
+func (o Request) dataRemedy() string {
+	switch {
+	case !o.Added.AsMaelstrom:
+		return "unless its arguments or --data-flag give it a directory"
+	case isOwnProgram(o.Bin):
+		return "unless it gets --data-dir DIR/{node} after --"
+	}
+	return "unless its arguments give it a directory"
 }
 
 // rulesCondition says which rules decide the verdict, and whether these are the default.

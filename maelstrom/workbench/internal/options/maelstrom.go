@@ -9,6 +9,7 @@ import (
 
 	"maelraft/maelstrom/cli"
 	"maelraft/maelstrom/workbench/faults"
+	"maelraft/maelstrom/workbench/members"
 	"maelraft/maelstrom/workbench/protocol"
 )
 
@@ -31,8 +32,8 @@ type MaelstromFlags struct {
 
 	Latency         int     `default:"0" help:"Mean one-way delay between nodes in milliseconds."`
 	LatencyDist     string  `default:"constant" help:"Distribution of the delay: constant, uniform or exponential."`
-	Nemesis         string  `help:"Faults to inject: partition. Default: none." placeholder:"FAULTS"`
-	NemesisInterval float64 `default:"10" help:"Mean duration of a fault, and of the gap between faults, in seconds."`
+	Nemesis         string  `help:"Faults to inject, separated by commas: partition, kill, pause. Default: none." placeholder:"FAULTS"`
+	NemesisInterval float64 `default:"10" help:"Mean time from one start or end of a fault to the next, in seconds. Partitions have one such schedule, and kills and pauses share another."`
 
 	Availability      string `help:"Minimum fraction of ok operations: a number from 0 to 1, or total." placeholder:"SHARE"`
 	ConsistencyModels string `default:"strict-serializable" help:"Consistency models that transactions must satisfy."`
@@ -82,11 +83,9 @@ func (t MaelstromFlags) Request() (o Request, err error) {
 		o.ConsistencyModels = t.ConsistencyModels
 	}
 	if t.Nemesis != "" {
-		if !slices.Equal(slices.Compact(splitList(t.Nemesis)), []string{faults.Partition}) {
-			return o, cli.BadArguments(fmt.Errorf(
-				"--nemesis must be partition, not %q; maelraft test has more faults", t.Nemesis))
+		if o.Nemesis, err = maelstromFaults(t.Nemesis); err != nil {
+			return o, cli.BadArguments(err)
 		}
-		o.Nemesis = faults.Partition
 	}
 	names, err := t.nodeNames()
 	if err != nil {
@@ -99,6 +98,18 @@ func (t MaelstromFlags) Request() (o Request, err error) {
 		return o, cli.BadArguments(err)
 	}
 	return o, err // Maelstrom accepts a partial block of threads, and then crashes
+}
+
+// maelstromFaults returns the value of --nemesis with each fault once. It refuses the faults that
+// Maelstrom lacks.
+func maelstromFaults(list string) (string, error) {
+	given, known := splitList(list), faults.MaelstromNames
+	if len(given) == 0 || len(members.Without(given, known)) > 0 {
+		return "", fmt.Errorf("--nemesis must be a list of %s, not %q; maelraft test has more faults",
+			strings.Join(known, ", "), list)
+	}
+	absent := members.Without(known, given)
+	return strings.Join(members.Without(known, absent), ","), nil
 }
 
 // nodeNames joins the names from all flags for nodes, in Jepsen's order.

@@ -72,6 +72,8 @@ func (o Request) describe(cluster []*transport.Remote) spec.Test {
 	if o.Added.AsMaelstrom {
 		t.Nodes.MaelstromLauncher = true
 		t.Load.MaelstromPhases = true
+		t.Faults.AsMaelstrom = true
+		t.Faults.Redeliver = o.kills()
 		t.Rules.CountsFinals = true
 		t.Rules.AcceptsEmpty = true
 		t.Rules.IgnoresStarvation = true

@@ -12,6 +12,7 @@ import (
 	"maelraft/maelstrom/workbench/internal/observe"
 	"maelraft/maelstrom/workbench/members"
 	"maelraft/maelstrom/workbench/network"
+	"maelraft/maelstrom/workbench/process"
 	"maelraft/maelstrom/workbench/protocol"
 	"maelraft/maelstrom/workbench/report"
 	"maelraft/maelstrom/workbench/workload"
@@ -86,6 +87,9 @@ func (t *loadTarget) Disconnect(id string) {
 }
 
 func (t *loadTarget) Heal(ctx context.Context) error {
+	if t.processFaults != nil {
+		t.processFaults.Heal(ctx)
+	}
 	t.nemesis.Heal(ctx)
 	held := t.Test.Faults.Plan.Lines.Held(t.recorder.Now())
 	clock.Sleep(ctx, held) // nodes cannot converge before
@@ -209,8 +213,15 @@ func (b *bench) startNemesis(ctx, side context.Context, wg *sync.WaitGroup) {
 	if b.remote != nil {
 		b.nemesis.Target = b.remote
 	}
-	cut := t.Faults.LastCut
-	for _, d := range faults.NewDisturbances(t.Faults.Drawn, nodes, interval, t.Seed) {
+	cut, drawn := t.Faults.LastCut, t.Faults.Drawn
+	if t.Faults.AsMaelstrom {
+		b.nemesis.Target = process.MaelstromCluster{Cluster: b.cluster}
+		b.processFaults, drawn = b.nemesis.NewProcessFaults(drawn, interval, t.Seed)
+	}
+	if b.processFaults != nil {
+		wg.Go(func() { b.processFaults.Run(ctx, side) })
+	}
+	for _, d := range faults.NewDisturbances(drawn, nodes, interval, t.Seed) {
 		if cut != nil {
 			d.EndWithCut(cut.Node, cut.At)
 		}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/internal/diagnosis"
 	"maelraft/maelstrom/workbench/internal/jepsenstore"
 	"maelraft/maelstrom/workbench/internal/spec"
 	"maelraft/maelstrom/workbench/internal/store"
@@ -15,7 +16,10 @@ import (
 )
 
 // maelstromPresenter is the presenter of maelstrom test, whose output and files scripts read.
-type maelstromPresenter struct{ b *bench }
+type maelstromPresenter struct {
+	b       *bench
+	oldData string // see oldDataWarning
+}
 
 func (p maelstromPresenter) open() error {
 	p.b.out.Verbatim()
@@ -29,7 +33,15 @@ func (p maelstromPresenter) open() error {
 	return err
 }
 
-func (maelstromPresenter) follow(context.Context) {}
+// follow prints the faults of a test with kills or pauses, because Maelstrom logs each of those.
+func (p maelstromPresenter) follow(ctx context.Context) {
+	if p.oldData != "" {
+		p.b.out.Warn("WARN " + p.oldData)
+	}
+	if p.b.processFaults != nil {
+		p.b.tellEvents(ctx)
+	}
+}
 
 func (p maelstromPresenter) store(r store.Result) {
 	p.b.dir.Record("Maelstrom's files", jepsenstore.Write(p.b.Dir, p.b.jepsenRun(r)))
@@ -41,6 +53,9 @@ func (p maelstromPresenter) conclude(r store.Result) {
 	p.b.out.DetailsMaelstrom(r.Result, jepsenstore.Results(p.b.jepsenRun(r)))
 	a := r.Answer()
 	a.Notes = withoutQuirksFlag(a.Notes, r.Violations)
+	if r.Verdict == checker.Valid && p.b.Test.Nodes.Storage == diagnosis.InMemory {
+		a.Notes = append(a.Notes, firstAdvice(r.Findings)...) // Maelstrom often misses lost data
+	}
 	if r.Verdict != checker.Valid || len(a.Notes) > 0 {
 		p.answer(a)
 	} else {
@@ -57,7 +72,22 @@ func (p maelstromPresenter) giveUp(r store.Result) {
 }
 
 // answer prints the answer only on a terminal.
-func (p maelstromPresenter) answer(a report.Answer) { p.b.out.AnswerVerbatim(a) }
+func (p maelstromPresenter) answer(a report.Answer) {
+	if p.oldData != "" {
+		a.Notes = append([]string{p.oldData}, a.Notes...)
+	}
+	p.b.out.AnswerVerbatim(a)
+}
+
+// firstAdvice returns the first advice of any finding, or nothing.
+func firstAdvice(findings []report.Finding) []string {
+	for _, f := range findings {
+		if f.Advice != "" {
+			return []string{f.Advice}
+		}
+	}
+	return nil
+}
 
 // withoutQuirksFlag describes the mild violations in the notes like the others. Their own text
 // offers --maelstrom-quirks, which maelstrom test refuses.

@@ -58,6 +58,8 @@ type bench struct {
 	nemesis   *faults.Nemesis
 	members   *faults.Membership // nil without the membership nemesis
 	prologue  scenario.Prologue
+	// processFaults is nil unless nodes are killed or paused as in Maelstrom.
+	processFaults *faults.ProcessFaults
 
 	watched   bool                     // nodes are polled for their status
 	overheard *raftmsg.Leadership      // nil unless overhearLeader has returned a filter
@@ -76,7 +78,7 @@ func Test(ctx context.Context, t spec.Test, stdout io.Writer) (store.Result, err
 	}
 	b.presenter = ownPresenter{b}
 	if t.Output.AsMaelstrom {
-		b.presenter = maelstromPresenter{b}
+		b.presenter = maelstromPresenter{b: b, oldData: oldDataWarning(t.Nodes)}
 	}
 	b.useMachine(inprocess.From(ctx))
 	if err := b.presenter.open(); err != nil {

@@ -74,6 +74,8 @@ type Faults struct {
 	AimAtLeader bool            // a fault may aim at the leader
 	LastCut     *report.LastCut // the partition that a challenge ends with, or nil
 	StaleFrom   time.Duration   // when a challenge starts to make seq-kv stale, or 0
+	// AsMaelstrom kills, restarts and pauses nodes as Maelstrom does; see faults.ProcessFaults.
+	AsMaelstrom bool
 }
 
 // Names returns the names of the faults, whether they are drawn or planned.
