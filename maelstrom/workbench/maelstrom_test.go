@@ -53,8 +53,8 @@ func TestMaelstromRepeatCommand(t *testing.T) {
 	const line = "--workload txn-rw-register --bin node --topology line --key-count 3 " +
 		"--max-txn-length 2 --max-writes-per-key 9 --consistency-models read-committed " +
 		"--nodes a,b --concurrency 3n --rate 0.5 --time-limit 7 --latency 8 --latency-dist uniform " +
-		"--nemesis partition,kill,pause --nemesis-interval 0.25 --availability total --test-count 2 " +
-		"--seed 6 --log-stderr --log-net-send --log-net-recv -- --fast"
+		"--nemesis partition,kill,pause --nemesis-interval 0.25 --availability total " +
+		"--test-count 2 --seed 6 --log-stderr --log-net-send --log-net-recv -- --fast"
 	o, err := parseMaelstrom(strings.Fields(line))
 	if got := o.Command(); err != nil || got != "maelraft maelstrom test "+line {
 		t.Errorf("%s, %v", got, err)

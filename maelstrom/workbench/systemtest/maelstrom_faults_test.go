@@ -352,7 +352,8 @@ func TestMaelstromWarnsOfOldData(t *testing.T) {
 		"--data-dir USED/{node}": true, "--data-dir=USED": true, "--state=USED/{node}": true,
 		"USED/{node}": true, "--data-dir USED/new/{node}": false, "--config USED": false,
 	} {
-		o := maelstromOptions(t, killedKeys+"-w g-counter -- "+strings.Replace(args, "USED", used, 1))
+		args = strings.Replace(args, "USED", used, 1)
+		o := maelstromOptions(t, killedKeys+"-w g-counter -- "+args)
 		answer := answerOf(t, o, launchSketch(summing(1)))
 		if strings.Contains(answer, "was not empty before the test") != want {
 			t.Errorf("%s: %s", args, answer)

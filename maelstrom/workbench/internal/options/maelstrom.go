@@ -105,7 +105,8 @@ func (t MaelstromFlags) Request() (o Request, err error) {
 func maelstromFaults(list string) (string, error) {
 	given, known := splitList(list), faults.MaelstromNames
 	if len(given) == 0 || len(members.Without(given, known)) > 0 {
-		return "", fmt.Errorf("--nemesis must be a list of %s, not %q; maelraft test has more faults",
+		return "", fmt.Errorf(
+			"--nemesis must be a list of %s, not %q; maelraft test has more faults",
 			strings.Join(known, ", "), list)
 	}
 	absent := members.Without(known, given)
