@@ -11,15 +11,21 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/tidwall/gjson"
 )
 
 var (
 	bin   = flag.String("bin", "", "the absolute path of maelraft; without it, the tests skip")
 	seeds = flag.Int("seeds", 1, "how many tests each node takes")
+	cost  = flag.Bool("cost", false, "run TestCost")
 )
 
 // nodes has the arguments that select each of our nodes.
 var nodes = map[string]string{"full": "", "minimal": "-- minimal"}
+
+const underCuts = "--node-count 3 --rate 50 --time-limit 15 --final-reads " +
+	"--nemesis power-cut,partition --nemesis-interval 1 "
 
 // syncsOfLogs has, for a file of each node, the sync of its log and a replacement without it.
 var syncsOfLogs = map[string][2]string{
@@ -29,12 +35,10 @@ var syncsOfLogs = map[string][2]string{
 
 func TestNodesSurvivePowerCuts(t *testing.T) {
 	dir := workDir(t)
-	if out, err := exec.Command("cp", *bin, filepath.Join(dir, "maelraft")).CombinedOutput(); err != nil {
-		t.Fatal(err, string(out))
-	}
+	copyBinary(t, dir)
 	for name, args := range nodes {
 		for seed := 1; seed <= *seeds; seed++ {
-			code, out := runBench(t, dir, seed, args)
+			code, out := runBench(t, dir, seed, underCuts+args)
 			if code != 0 || !strings.Contains(out, "power-cut)") {
 				t.Errorf("the %s node, seed %d: exit code %d\n%s", name, seed, code, out)
 			}
@@ -48,7 +52,7 @@ func TestNodesWithoutTheirSyncFail(t *testing.T) {
 	for name, args := range nodes {
 		failed := 0
 		for seed := 1; seed <= *seeds; seed++ {
-			code, out := runBench(t, dir, seed, args)
+			code, out := runBench(t, dir, seed, underCuts+args)
 			if code == 1 && strings.Contains(out, "lost what was not synced") {
 				failed++
 				continue
@@ -59,6 +63,35 @@ func TestNodesWithoutTheirSyncFail(t *testing.T) {
 		if 10*failed < 9**seeds {
 			t.Errorf("the %s node passes too often", name)
 		}
+	}
+}
+
+// TestCost prints a figure, and checks none.
+func TestCost(t *testing.T) {
+	if !*cost {
+		t.Skip("run make power-cut-cost")
+	}
+	dir := workDir(t)
+	copyBinary(t, dir)
+	medianWrite := func(seed int, fault string) float64 {
+		code, out := runBench(t, dir, seed, "--rate 100 --time-limit 60 --nemesis "+fault)
+		results, err := os.ReadFile(filepath.Join(dir, "store", "latest", "results.json"))
+		median := gjson.GetBytes(results, "figures.latency_ms.write.p50").Float()
+		if code != 0 || median == 0 {
+			t.Fatal(err, out)
+		}
+		return median
+	}
+	for seed := 1; seed <= 3; seed++ {
+		kill, cut := medianWrite(seed, "kill"), medianWrite(seed, "power-cut")
+		t.Logf("| %d | %.2f | %.2f | %.2f |", seed, kill, cut, cut/kill)
+	}
+}
+
+func copyBinary(t *testing.T, dir string) {
+	// A parallel test could fork while this process had the copy open, and so keep it busy.
+	if out, err := exec.Command("cp", *bin, dir+"/maelraft").CombinedOutput(); err != nil {
+		t.Fatal(err, string(out))
 	}
 }
 
@@ -100,16 +133,15 @@ func buildWithoutSyncs(t *testing.T, dir string) {
 }
 
 // runBench tests a node of the maelraft in a directory, as a user who is not root.
-func runBench(t *testing.T, dir string, seed int, nodeArgs string) (code int, output string) {
+func runBench(t *testing.T, dir string, seed int, flags string) (code int, output string) {
 	t.Helper()
-	flags := fmt.Sprintf("test --bin ./maelraft --data-flag=--data-dir --node-count 3 --rate 50 "+
-		"--nemesis power-cut,partition --nemesis-interval 1 --time-limit 15 --final-reads "+
-		"--seed %d %s", seed, nodeArgs)
-	cmd := exec.Command("./maelraft", strings.Fields(flags)...)
+	args := fmt.Sprintf("test --bin ./maelraft --data-flag=--data-dir --seed %d %s", seed, flags)
+	cmd := exec.Command("./maelraft", strings.Fields(args)...)
 	cmd.Dir = dir
 	if os.Geteuid() == 0 {
 		const nobody = 65534
-		cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: nobody, Gid: nobody}}
+		user := &syscall.Credential{Uid: nobody, Gid: nobody}
+		cmd.SysProcAttr = &syscall.SysProcAttr{Credential: user}
 	}
 	out, err := cmd.CombinedOutput()
 	if cmd.ProcessState == nil {

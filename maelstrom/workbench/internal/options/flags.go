@@ -63,8 +63,8 @@ type Flags struct {
 	NemesisPlan string `help:"Inject the faults of a file, with lines such as '3s 6s partition leader' or '0s end loss 5%' (docs/faults.md). A plan can also have 'wipe n0' and 'slow-disk n0 200ms'. Without --time-limit, the test lasts long enough for them. A test with --nemesis stores its faults in this form, as faults.txt." placeholder:"FILE" json:",omitempty"`
 	// Scenario is a comma-separated list of scenarios, or "all". They replace the random load.
 	Scenario string `help:"Instead of a random load, steer a Raft into situations that test its rules: all, or a list such as split-vote,figure-8 (docs/scenarios.md). Changes the defaults to 6 nodes and a --time-limit of 55; the test ends when the scenarios are done." placeholder:"LIST"`
-	// Redeliver restarts killed nodes as upstream Maelstrom does.
-	Redeliver bool `help:"With --nemesis kill: restart nodes as upstream Maelstrom does. The oldest ten messages to a killed node are kept and reach its new process, usually before init, replies to the old process included. Default: they are lost."`
+	// Redeliver keeps some messages for a killed node.
+	Redeliver bool `help:"With kills: keep the oldest ten messages to a killed node, as Maelstrom does. They reach its new process, usually before init, replies to the old process included. Default: they are lost."`
 	// FinalReads reads every key at every node at the end of a lin-kv test.
 	FinalReads bool `help:"After a lin-kv load, heal all faults, restart killed nodes and read every key at every node. These reads are checked too, and all must be answered."`
 	// Raft makes violations of Raft's rules part of the verdict.
