@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"maelraft/maelstrom/workbench/internal/faultplan"
 	"maelraft/maelstrom/workbench/members"
 )
 
@@ -38,9 +39,40 @@ func (e *episode) describe(ends bool, nodes, hit []string, leader string) string
 // fixed returns a text that is the same for every event.
 func fixed(text string) eventText { return func(event) string { return text } }
 
-// withTargets returns a text in which the nodes that were hit follow a verb.
+// withTargets returns a text in which the nodes or the links that were hit follow a verb.
 func withTargets(verb string) eventText {
-	return func(e event) string { return verb + " " + nameAll(e.hit, e.leader) }
+	return func(e event) string {
+		if len(e.Links) > 0 {
+			return verb + " the links " + nameLinks(e.resolved, e.leader)
+		}
+		return verb + " " + nameAll(e.hit, e.leader)
+	}
+}
+
+// onLinks returns a text that names the links of a fault, unless it affects all.
+func onLinks(text string) eventText {
+	return func(e event) string {
+		if len(e.Links) == 0 {
+			return text
+		}
+		return text + " on the links " + nameLinks(e.resolved, e.leader)
+	}
+}
+
+// nameLinks names the links of a line whose targets are resolved.
+func nameLinks(l faultplan.Line, leader string) string {
+	var targets []string
+	for _, t := range l.Targets {
+		var groups []string
+		for _, group := range t {
+			groups = append(groups, nameAll(group, leader))
+		}
+		if len(groups) == 1 {
+			groups[0] = "of " + groups[0]
+		}
+		targets = append(targets, strings.Join(groups, " "+l.Separator()+" "))
+	}
+	return strings.Join(targets, "; ")
 }
 
 var healedCut = fixed("healed the cut")

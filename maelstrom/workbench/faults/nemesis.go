@@ -51,6 +51,11 @@ type Phase struct {
 	Ends bool
 	// Severe is network.Weather.IsSevere. The links that Grudge leaves may then be of no use.
 	Severe bool
+	// SevereLinks has the links that make the phase Severe.
+	SevereLinks network.Grudge
+	// Links has the links that a planned slow or loss names. LinkFaults describes those faults.
+	Links      network.Grudge
+	LinkFaults []string
 
 	// uncounted is set for a partition that cuts no link, and for a pause that reaches one more
 	// node.
@@ -297,7 +302,7 @@ func (n *Nemesis) change(event string, e *episode, hit []string, leader string) 
 	w := n.weather()
 	p := Phase{
 		Leader: leader, Nodes: n.victims(n.hit), Down: n.down(), Paused: n.paused,
-		Ends: strings.HasPrefix(event, "stop-"), Severe: w.IsSevere(),
+		Ends: strings.HasPrefix(event, "stop-"),
 	}
 	p.event = n.describe(e, p.Ends, hit, leader)
 	isFirst := !e.recorded
@@ -312,19 +317,18 @@ func (n *Nemesis) change(event string, e *episode, hit []string, leader string) 
 		}
 	}
 	p.Kind = strings.Join(kinds, " + ")
-	p.Grudge = w.Grudge.Without(slices.Concat(p.Down, p.Paused), n.Nodes)
-	if w.LossShare == 1 {
-		for _, id := range n.Nodes {
-			p.Grudge = p.Grudge.Union(network.OneWay([]string{id}, without(n.Nodes, id)))
-		}
-	}
+	p.Grudge = p.Grudge.Without(slices.Concat(p.Down, p.Paused), n.Nodes)
+	p.Include(w, n.Nodes)
+	p.Links, p.LinkFaults = n.linkFaults()
 	p.At = n.Recorder.Note(event, struct {
 		Kind   string              `json:"kind"`
 		Nodes  []string            `json:"nodes,omitempty"`
 		Grudge map[string][]string `json:"grudge,omitempty"`
+		Links  map[string][]string `json:"links,omitempty"`
 		Leader string              `json:"leader,omitempty"`
 		Line   int                 `json:"line,omitempty"`
-	}{e.Kind, hit, e.Grudge.Lists(), p.Leader, e.line}, func() { n.Target.SetWeather(w) }).Time
+	}{e.Kind, hit, e.cuts().Lists(), e.Links.Lists(), p.Leader, e.line},
+		func() { n.Target.SetWeather(w) }).Time
 	n.phases = append(n.phases, p)
 	if isFirst {
 		e.began = p.At

@@ -15,7 +15,8 @@ import (
 func (n *Nemesis) plannedEpisode(l faultplan.Line, leader string, seed uint64) *episode {
 	e := &episode{
 		Fault: l.Fault, Kind: strings.TrimSpace(l.Fault + " " + l.Value()),
-		Loss: l.Fault == Loss, Duplicate: l.Fault == Duplicate, Reorder: l.Fault == Reorder,
+		Loss:      l.Fault == Loss && len(l.Targets) == 0,
+		Duplicate: l.Fault == Duplicate, Reorder: l.Fault == Reorder,
 		line: l.Number, share: l.Percent / 100, delay: l.Delay,
 	}
 	followers := n.candidates(l, leader, seed)
@@ -32,23 +33,51 @@ func (n *Nemesis) plannedEpisode(l faultplan.Line, leader string, seed uint64) *
 		}
 		e.Guess = guess(l.From, fmt.Sprintf("line %d of the plan", l.Number), taken...)
 	}
-	for _, groups := range l.Resolve(n.Nodes, leader, followers) {
-		switch first := groups[0]; l.Fault {
-		case Partition:
-			for i, group := range groups {
-				e.Grudge = e.Grudge.Union(network.Split(group, slices.Concat(groups[:i]...)))
-			}
-		case OneWay:
-			e.Grudge = e.Grudge.Union(network.OneWay(first, groups[1]))
-		case Kill:
-			e.Killed, e.Kind = first, Kill+" "+hitOf(len(first), len(n.Nodes), e.aimed)
-		case Pause:
-			e.Paused, e.Kind = first, Pause+" "+hitOf(len(first), len(n.Nodes), e.aimed)
-		case Slow:
+	l.Targets = l.Resolve(n.Nodes, leader, followers)
+	n.setTargets(e, l)
+	return e
+}
+
+// setTargets gives an episode the nodes or the links of a line whose targets are resolved.
+func (n *Nemesis) setTargets(e *episode, l faultplan.Line) {
+	if len(l.Targets) == 0 {
+		return
+	}
+	switch first := l.Targets[0][0]; l.Fault {
+	case Partition, OneWay:
+		e.Grudge = linksOf(l, n.Nodes)
+	case Kill:
+		e.Killed, e.Kind = first, Kill+" "+hitOf(len(first), len(n.Nodes), e.aimed)
+	case Pause:
+		e.Paused, e.Kind = first, Pause+" "+hitOf(len(first), len(n.Nodes), e.aimed)
+	case Slow, Loss:
+		hasOneGroup := len(l.Targets) == 1 && len(l.Targets[0]) == 1
+		if l.Fault == Slow && hasOneGroup {
 			e.Slow = first
+			return
+		}
+		e.Links, e.resolved = linksOf(l, n.Nodes), l
+	}
+}
+
+// linksOf returns the links of a line whose targets are resolved. A target with one group stands
+// for all links of its nodes.
+func linksOf(l faultplan.Line, nodes []string) (links network.Grudge) {
+	for _, groups := range l.Targets {
+		switch {
+		case l.Fault == OneWay || l.Directed:
+			links = links.Union(network.OneWay(groups[0], groups[1]))
+		case len(groups) == 1:
+			for _, id := range groups[0] {
+				links = links.Union(network.Split([]string{id}, without(nodes, id)))
+			}
+		default:
+			for i, group := range groups {
+				links = links.Union(network.Split(group, slices.Concat(groups[:i]...)))
+			}
 		}
 	}
-	return e
+	return links
 }
 
 // candidates returns the nodes that can stand for a follower or an unknown leader, best first. A

@@ -142,6 +142,31 @@ func TestOrderOfPlannedFaults(t *testing.T) {
 			"1s line 1: cut no link, because one side has no node",
 		},
 		{
+			"only a fault of the same link continues",
+			"1 2 slow n0 n1 | n2\n1 3 slow n2 -> n1 9ms\n1 end slow n3 -> n4",
+			"1s line 1: slowed down the links n0, n1 | n2; " +
+				"1s line 2: slowed down the links n2 -> n1; " +
+				"1s line 3: slowed down the links n3 -> n4; " +
+				"2s line 1: ended, but line 2 continues; " +
+				"3s line 2: no longer slowing down the links n2 -> n1",
+		},
+		{
+			"a slow node continues its links", "1 2 slow n0 | n1\n1 3 slow n1\n1 end slow n1 | n2",
+			"1s line 1: slowed down the links n0 | n1; 1s line 2: slowed down n1; " +
+				"1s line 3: slowed down the links n1 | n2; " +
+				"2s line 1: ended, but line 2 continues; 3s line 2: ended, but line 3 continues",
+		},
+		{
+			"a loss on all links continues one on some", "1 2 loss n0; n1 | n2\n1 3 loss",
+			"1s line 1: messages get lost on the links of n0; n1 | n2; " +
+				"1s line 2: messages get lost; " +
+				"2s line 1: ended, but line 2 continues; 3s line 2: messages no longer get lost",
+		},
+		{
+			"links may turn out empty", "1 2 loss leader n0 n1 follower follower | others",
+			"1s line 1: affects no link, because one side has no node",
+		},
+		{
 			"a follower is a running node", "0 end kill n0 n1 n2 n4\n1 end pause follower",
 			"0s line 1: killed n0, n1, n2, n4; 1s line 2: paused n3",
 		},
@@ -155,12 +180,18 @@ func TestOrderOfPlannedFaults(t *testing.T) {
 func TestLargestValueHolds(t *testing.T) {
 	t.Parallel()
 	for plan, want := range map[string]string{
-		"0 end loss 5%\n0 end slow n0 10ms":                   "0.05 10ms false",
-		"0 end loss 5%\n0 end loss":                           "0.2 0s false",
-		"0 end loss 50%\n0 end loss\n0 end loss 5%":           "0.5 0s true",
-		"0 1 loss 50%\n0 end loss 5%":                         "0.05 0s false",
-		"0 end slow n0 10ms\n0 end slow n0":                   "0 25ms false",
-		"0 end slow n1 1s\n0 end slow n1 10ms\n0 end slow n0": "0 1s true",
+		"0 end loss 5%\n0 end slow n0 10ms":                    "0.05 10ms false",
+		"0 end loss 5%\n0 end loss":                            "0.2 0s false",
+		"0 end loss 50%\n0 end loss\n0 end loss 5%":            "0.5 0s true",
+		"0 1 loss 50%\n0 end loss 5%":                          "0.05 0s false",
+		"0 end slow n0 10ms\n0 end slow n0":                    "0 25ms false",
+		"0 end slow n1 1s\n0 end slow n1 10ms\n0 end slow n0":  "0 1s true",
+		"0 end loss n0 -> n1\n0 end loss 5%\n0 end loss n1 9%": "0.2 0s false",
+		"0 end loss n0 | n1 5%\n0 end loss 9%":                 "0.09 0s false",
+		"0 end loss n1 50%\n0 end loss n0 5%":                  "0.5 0s true",
+		"0 end loss n0 -> n1 100%":                             "1 0s false",
+		"0 end slow n0 | n1\n0 end slow n0 -> n1 9ms":          "0 25ms false",
+		"0 end slow n1 -> n0 1s\n0 end slow n0 9ms":            "0 9ms true",
 	} {
 		w := play(t, protocol.Names(2), plan).weather()
 		if loss, late := w.Link("n0", "n1"); fmt.Sprint(loss, late, w.IsSevere()) != want {
@@ -169,11 +200,17 @@ func TestLargestValueHolds(t *testing.T) {
 	}
 }
 
-func TestTotalLossCutsEveryLink(t *testing.T) {
+func TestTotalLossCutsItsLinks(t *testing.T) {
 	t.Parallel()
 	nodes := protocol.Names(3)
-	p := play(t, nodes, "0 end loss 100%").Record()[1]
-	if got := p.Grudge.Words(nodes); got != "n0 | n1 | n2" {
-		t.Error(got)
+	for links, want := range map[string]string{
+		"":         "n0 | n1 | n2",
+		"n2":       "n2 | n0 n1",
+		"n1 -> n0": "n0 cannot receive from n1",
+	} {
+		p := play(t, nodes, "0 end loss "+links+" 100%").Record()[1]
+		if got := p.Grudge.Words(nodes); got != want {
+			t.Errorf("%q: %s", links, got)
+		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"maelraft/maelstrom/workbench/clock"
+	"maelraft/maelstrom/workbench/internal/faultplan"
 	"maelraft/maelstrom/workbench/members"
 	"maelraft/maelstrom/workbench/network"
 )
@@ -18,23 +19,34 @@ type episode struct {
 	Loss                 bool
 	Duplicate            bool
 	Reorder              bool
+	// Links has the links that a planned slow or loss affects, unless Slow or Loss says which.
+	Links network.Grudge
 	// Guess says which nodes the fault has hit because no leader was known, or is "".
 	Guess string
 
-	aimed    bool          // it is meant for the leader
-	instead  string        // the node that a drawn fault hits because the leader is unknown
-	line     int           // of the plan, or 0 if the fault is drawn
-	share    float64       // of the messages, or 0 for the usual one
-	delay    time.Duration // of the Slow nodes, or 0 for the usual one
-	recorded bool          // the history has its start
-	began    time.Duration // the time of that start
+	aimed    bool           // it is meant for the leader
+	instead  string         // the node that a drawn fault hits because the leader is unknown
+	line     int            // of the plan, or 0 if the fault is drawn
+	resolved faultplan.Line // names the groups of Links
+	share    float64        // of the messages, or 0 for the usual one
+	delay    time.Duration  // of the slow nodes or links, or 0 for the usual one
+	recorded bool           // the history has its start
+	began    time.Duration  // the time of that start
 }
 
 // isEmpty reports whether the fault affects nothing. Like Maelstrom's, the partition
 // minority-third cuts off no node of three.
 func (e *episode) isEmpty() bool {
-	disturbsLinks := e.Loss || e.Duplicate || e.Reorder || len(e.Grudge.Lists()) > 0
+	disturbsLinks := e.Loss || e.Duplicate || e.Reorder || len(e.Grudge.Lists())+len(e.Links) > 0
 	return !disturbsLinks && len(e.Killed)+len(e.Paused)+len(e.Slow) == 0
+}
+
+// cuts returns the links that the history records as cut by the fault.
+func (e *episode) cuts() network.Grudge {
+	if e.share == 1 && len(e.Links) > 0 {
+		return e.Links
+	}
+	return e.Grudge
 }
 
 // schedule draws the times and targets of one kind of fault. It has its own random stream, so they

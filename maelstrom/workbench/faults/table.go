@@ -92,7 +92,7 @@ var table = []definition{
 	{
 		name: Loss, help: "loss",
 		draw:  func(_ *schedule, e *episode, _ string) { e.Loss = true },
-		start: fixed("messages get lost"), end: fixed("messages no longer get lost"),
+		start: onLinks("messages get lost"), end: onLinks("messages no longer get lost"),
 	},
 	{
 		name: Duplicate, help: "duplicate",

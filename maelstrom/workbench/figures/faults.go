@@ -78,13 +78,13 @@ func (m *Facts) hasActed(p faults.Phase) bool {
 	switch e := p.Begun; {
 	case len(e.Grudge) > 0:
 		return m.Net.Dropped > 0
-	case e.Loss:
+	case e.Loss || e.Fault == faults.Loss:
 		return m.Net.LostAtRandom > 0
 	case e.Duplicate:
 		return m.Net.Duplicated > 0
 	case e.Reorder:
 		return m.Net.Reordered > 0
-	case len(e.Slow) > 0:
+	case len(e.Slow) > 0 || e.Fault == faults.Slow:
 		return m.Net.Slowed > 0
 	}
 	return true

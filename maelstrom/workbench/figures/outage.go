@@ -11,7 +11,9 @@ import (
 // Outage is a period in which a connected majority served no write. It needs no known leader.
 //
 // Length counts the part of the period in which a write was waiting at a connected node. So it
-// omits the time without a majority or without a request, severe faults, and pauses of the bench.
+// omits the time without a majority or without a request, and pauses of the bench. A link with a
+// severe fault counts as cut.
+//
 // An error counts as silence does: the write waits until its client would have timed out, or until
 // the next write starts. If that write is served, the nodes may have recovered at once, so the wait
 // ends with the error.
@@ -65,7 +67,7 @@ func (m *Facts) FindOutages() (all []Outage) {
 // findWaits returns when each write was waiting at a connected node, in the order of invocation,
 // and the sorted times at which a write ended an outage. The last of those is forever.
 func (m *Facts) findWaits() (waits []Span, ends []time.Duration) {
-	s := m.Servability
+	s := m.Servability.healthy
 	// A request that a node has lost says nothing once a later write is served.
 	overtaken := forever
 	var nextFailure time.Duration // the invocation of the next write if that fails, or 0
@@ -76,7 +78,7 @@ func (m *Facts) findWaits() (waits []Span, ends []time.Duration) {
 			nextFailure = 0
 		}
 		wait := Span{o.Invoked.Time, o.Returned.Time}
-		until := s.connectedUntil(o.Node, wait.From, s.severe...)
+		until := s.connectedUntil(o.Node, wait.From)
 		if until == wait.From {
 			continue
 		}
@@ -127,10 +129,10 @@ func (s *servability) failedWithMajority(o *history.Op) bool {
 
 // FailedIn returns the writes that were waiting during an outage, and were not served.
 func (m *Facts) FailedIn(outage Outage) []*history.Op {
-	s := m.Servability
+	s := m.Servability.healthy
 	return slices.DeleteFunc(m.writes(), func(o *history.Op) bool {
 		isDuring := o.Invoked.Time <= outage.To && outage.From <= o.Returned.Time
-		hasWaited := s.connectedUntil(o.Node, o.Invoked.Time, s.severe...) > o.Invoked.Time
+		hasWaited := s.connectedUntil(o.Node, o.Invoked.Time) > o.Invoked.Time
 		return o.Served() || !isDuring || !hasWaited
 	})
 }
@@ -147,16 +149,15 @@ func (m *Facts) FaultBefore(outage Outage) (_ faults.Phase, found bool) {
 }
 
 // longestGapWithMajority returns the longest time with a majority between two writes that end an
-// outage, whether or not a write was waiting. It skips the gaps that a severe fault or a pause of
-// the bench can explain.
+// outage, whether or not a write was waiting. It skips the gaps that a pause of the bench can
+// explain.
 func (m *Facts) longestGapWithMajority() (longest time.Duration) {
-	s := m.Servability
+	s := m.Servability.healthy
 	_, ends := m.findWaits()
-	excuses := slices.Concat(s.severe, m.Stood)
 	var gap Span
 	for _, end := range ends {
 		gap = Span{gap.To, min(end, m.End)}
-		if !slices.ContainsFunc(excuses, gap.overlaps) {
+		if !slices.ContainsFunc(m.Stood, gap.overlaps) {
 			longest = max(longest, s.withMajority(gap))
 		}
 	}

@@ -8,6 +8,7 @@ import (
 
 	"maelraft/maelstrom/workbench/faults"
 	"maelraft/maelstrom/workbench/history"
+	"maelraft/maelstrom/workbench/network"
 	"maelraft/maelstrom/workbench/workload/kafka"
 	"maelraft/maelstrom/workbench/workload/linkv"
 	"maelraft/maelstrom/workbench/workload/txn"
@@ -90,7 +91,8 @@ func TestLongestOutage(t *testing.T) {
 			300,
 		},
 		"lost in a restart":  {lost, []faults.Phase{down(1100*milli, "n1"), healed(1200 * milli)}, 100},
-		"a severe fault":     {lost, []faults.Phase{{At: 1400 * milli, Severe: true}}, 400},
+		"a severe fault":     {lost, []faults.Phase{slowed(1400*milli, "n1")}, 400},
+		"a slow minority":    {lost, []faults.Phase{slowed(1400*milli, "n2")}, 1000},
 		"a later write":      {lost + ", n2 ok 1100 1110", nil, 110},
 		"an earlier write":   {"n2 ok 900 1100, " + lost, nil, 900},
 		"ended by the bench": {"n1 stopped 0 900, n1 crash 1000 1500", nil, 0},
@@ -99,6 +101,13 @@ func TestLongestOutage(t *testing.T) {
 			t.Errorf("%s: %v ms", name, got)
 		}
 	}
+}
+
+// slowed returns a phase in which a node has a severe delay.
+func slowed(at time.Duration, id string) faults.Phase {
+	p := faults.Phase{At: at}
+	p.Include(network.Weather{SlowBy: map[string]time.Duration{id: sec}}, threeNodes)
+	return p
 }
 
 func TestOutageOmitsPausesOfTheBench(t *testing.T) {

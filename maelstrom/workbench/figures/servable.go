@@ -42,13 +42,24 @@ type servability struct {
 	limit    time.Duration     // the client timeout
 	need     time.Duration     // how long the link must last
 	election time.Duration     // how long the nodes may take to elect a leader
+	// healthy is the same record if the severe links count as cut. Its own healthy is nil.
+	healthy *servability
 }
 
 func (m *Facts) newServability() *servability {
-	need := 2*m.ElectionTimeout + servableLatencies*m.Latency
 	// The bench heals the faults when the last request has ended, which is of no use to any.
 	phases := slices.DeleteFunc(slices.Clone(m.Phases),
 		func(p faults.Phase) bool { return p.Ends && p.At >= m.End })
+	s := m.servabilityIn(phases)
+	for i, p := range phases {
+		phases[i].Grudge = p.Grudge.Union(p.SevereLinks)
+	}
+	s.healthy = m.servabilityIn(phases)
+	return s
+}
+
+func (m *Facts) servabilityIn(phases []faults.Phase) *servability {
+	need := 2*m.ElectionTimeout + servableLatencies*m.Latency
 	stretches := StretchesOf(phases, m.Eras)
 	s := &servability{
 		spans: spansOf(m.Nodes, stretches), down: map[string][]Span{}, paused: map[string][]Span{},
@@ -100,7 +111,8 @@ func (s *servability) Servable(node string, invoked time.Duration) bool {
 }
 
 // Owed reports whether a node is at fault if it does not answer a request. Under a severe loss or
-// delay, the bench cannot know that.
+// delay on any link, the bench cannot know that: the leader may be behind that link, and stay the
+// leader because its heartbeats still arrive.
 func (s *servability) Owed(node string, invoked time.Duration) bool {
 	waiting := Span{invoked, invoked + s.limit}
 	return s.Servable(node, invoked) && !slices.ContainsFunc(s.severe, waiting.overlaps)
@@ -129,18 +141,16 @@ func (s *servability) isUndisturbed(node string, during Span) bool {
 		!slices.ContainsFunc(s.severe, during.overlaps)
 }
 
-// connectedUntil returns when a node stops being connected and running, or when one of the
-// interruptions starts. It returns from if that is already so at that time.
-func (s *servability) connectedUntil(
-	node string, from time.Duration, interruptions ...Span,
-) time.Duration {
+// connectedUntil returns when a node stops being connected and running. It returns from if that is
+// already so at that time.
+func (s *servability) connectedUntil(node string, from time.Duration) time.Duration {
 	until := from
 	for _, sp := range s.spans[node] {
 		if sp.contains(from) {
 			until = sp.To
 		}
 	}
-	for _, spans := range [][]Span{s.down[node], s.paused[node], interruptions} {
+	for _, spans := range [][]Span{s.down[node], s.paused[node]} {
 		for _, sp := range spans {
 			if from < sp.To {
 				until = min(until, max(sp.From, from))

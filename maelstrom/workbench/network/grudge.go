@@ -2,6 +2,7 @@ package network
 
 import (
 	"cmp"
+	"iter"
 	"maps"
 	"slices"
 	"strings"
@@ -18,14 +19,25 @@ func (g Grudge) Cuts(src, dest string) bool { return g[dest][src] }
 // unless it is down.
 func (g Grudge) Linked(a, b string) bool { return !g.Cuts(a, b) && !g.Cuts(b, a) }
 
+// All yields the sender and the receiver of each link, in no particular order.
+func (g Grudge) All() iter.Seq2[string, string] {
+	return func(yield func(src, dest string) bool) {
+		for dest, senders := range g {
+			for src := range senders {
+				if !yield(src, dest) {
+					return
+				}
+			}
+		}
+	}
+}
+
 // Union returns a grudge that cuts whatever one of the two cuts.
 func (g Grudge) Union(other Grudge) Grudge {
 	sum := Grudge{}
 	for _, part := range []Grudge{g, other} {
-		for dest, senders := range part {
-			for src := range senders {
-				sum.Cut(src, dest)
-			}
+		for src, dest := range part.All() {
+			sum.Cut(src, dest)
 		}
 	}
 	return sum

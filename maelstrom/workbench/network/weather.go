@@ -34,6 +34,18 @@ type Weather struct {
 	// selected in both ways, the larger value holds.
 	SlowBy                                  map[string]time.Duration
 	LossShare, DuplicateShare, ReorderShare float64
+
+	// Links has the faults of single links, by sender and receiver. Here too, the largest value
+	// that applies to a message holds.
+	Links map[[2]string]LinkFault
+}
+
+// LinkFault is what happens to the messages in one direction of a link. Its fields have the meaning
+// of those of Weather.
+type LinkFault struct {
+	Loss, Slow bool
+	LossShare  float64
+	SlowBy     time.Duration
 }
 
 // IsSevere reports whether a loss or a delay exceeds the usual one on a network without latency.
@@ -44,7 +56,38 @@ func (w Weather) IsSevere() bool {
 			return true
 		}
 	}
+	for link := range w.Links {
+		if isSevere(w.Link(link[0], link[1])) {
+			return true
+		}
+	}
 	return w.LossShare > lossShare
+}
+
+// isSevere reports whether a link is worse than under the usual faults, without being cut.
+func isSevere(loss float64, late time.Duration) bool {
+	return loss < 1 && (loss > lossShare || late > slowLatencies*leastUnit)
+}
+
+// Unusable returns the links between nodes that lose every message, and the others whose loss or
+// delay is severe.
+func (w Weather) Unusable(nodes []string) (cut, severe Grudge) {
+	cut, severe = w.Grudge.Union(nil), Grudge{}
+	if len(w.Links) == 0 && !w.IsSevere() {
+		return cut, severe
+	}
+	for _, src := range nodes {
+		for _, dest := range nodes {
+			loss, late := w.Link(src, dest)
+			if loss == 1 && src != dest {
+				cut.Cut(src, dest)
+			}
+			if isSevere(loss, late) {
+				severe.Cut(src, dest)
+			}
+		}
+	}
+	return cut, severe
 }
 
 // share returns the share of the messages that a fault affects.
@@ -58,7 +101,7 @@ func share(isUsual bool, usual, chosen float64) float64 {
 // Link returns the loss rate and the extra delay from src to dest. These are the only effects that
 // the nodes of a running cluster can inject.
 func (w Weather) Link(src, dest string) (loss float64, late time.Duration) {
-	loss = share(w.Loss, lossShare, w.LossShare)
+	loss = w.loss(src, dest)
 	if w.Grudge.Cuts(src, dest) {
 		loss = 1
 	}
@@ -70,7 +113,7 @@ func (w Weather) Link(src, dest string) (loss float64, late time.Duration) {
 // network.
 func (w Weather) fate(r *rand.Rand, src, dest string, unit time.Duration) (late []time.Duration) {
 	hits := func(share float64) bool { return share > 0 && r.Float64() < share }
-	if hits(share(w.Loss, lossShare, w.LossShare)) {
+	if hits(w.loss(src, dest)) {
 		return nil
 	}
 	copies := 1
@@ -87,10 +130,17 @@ func (w Weather) fate(r *rand.Rand, src, dest string, unit time.Duration) (late 
 	return late
 }
 
-// slowness returns the extra delay of a message if its source or destination is slow.
+// loss returns the share of the messages from src to dest that get lost.
+func (w Weather) loss(src, dest string) float64 {
+	link := w.Links[[2]string{src, dest}]
+	return share(w.Loss || link.Loss, lossShare, max(w.LossShare, link.LossShare))
+}
+
+// slowness returns the extra delay of a message if its source, its destination or its link is slow.
 func (w Weather) slowness(src, dest string, unit time.Duration) time.Duration {
-	chosen := max(w.SlowBy[src], w.SlowBy[dest])
-	if w.Slow[src] || w.Slow[dest] {
+	link := w.Links[[2]string{src, dest}]
+	chosen := max(w.SlowBy[src], w.SlowBy[dest], link.SlowBy)
+	if w.Slow[src] || w.Slow[dest] || link.Slow {
 		return max(slowLatencies*unit, chosen)
 	}
 	return chosen

@@ -83,10 +83,22 @@ func faultRows(s Story) ([]faultRow, string) {
 
 // describeTargets describes the nodes and links that the active faults affect.
 func describeTargets(p faults.Phase, nodes []string) string {
-	if len(p.Nodes) == 0 {
-		return p.Grudge.Words(nodes)
+	var parts []string
+	if len(p.Nodes) > 0 {
+		parts = append(parts, "at "+strings.Join(p.Nodes, " "))
 	}
-	return fmt.Sprintf("at %s; links: %s", strings.Join(p.Nodes, " "), p.Grudge.Words(nodes))
+	switch cuts := p.Grudge.Words(nodes); {
+	case len(p.LinkFaults) > 0:
+		parts = append(parts, p.LinkFaults...)
+		if len(p.Grudge) > 0 {
+			parts = append(parts, "cut: "+cuts)
+		}
+	case len(p.Nodes) > 0:
+		parts = append(parts, "links: "+cuts)
+	default:
+		return cuts
+	}
+	return strings.Join(parts, "; ")
 }
 
 // phaseData is the bar of one phase: how many requests were issued, how many of them were servable,

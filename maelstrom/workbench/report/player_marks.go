@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"maelraft/maelstrom/workbench/faults"
+	"maelraft/maelstrom/workbench/network"
 )
 
 const (
@@ -162,6 +163,8 @@ type playerPhase struct {
 	Paused []string `json:"paused,omitempty"`
 	// Cuts has the indexes of the sender and the receiver of each cut link, in a small cluster.
 	Cuts [][2]int `json:"cuts,omitempty"`
+	// Degraded has those of each link that a plan names as slow or lossy.
+	Degraded [][2]int `json:"degraded,omitempty"`
 	// Groups has each node's side of a partition, in a large cluster.
 	Groups []int `json:"groups,omitempty"`
 }
@@ -183,6 +186,7 @@ func playerPhases(s Story, from, to time.Duration) []playerPhase {
 		}
 		if len(s.Nodes) <= maxLinkedNodes {
 			phase.Cuts = cutLinks(p, s.Nodes)
+			phase.Degraded = runningLinks(p.Links, p, s.Nodes)
 		} else {
 			phase.Groups = sides(p, s.Nodes)
 		}
@@ -205,6 +209,9 @@ func describePhase(p faults.Phase, nodes []string) string {
 	if len(p.Nodes) > 0 {
 		text += "; affects " + strings.Join(p.Nodes, " ")
 	}
+	for _, fault := range p.LinkFaults {
+		text += "; " + fault
+	}
 	if len(cutLinks(p, running)) > 0 {
 		text += "; partition " + p.Grudge.Words(running)
 	}
@@ -212,15 +219,18 @@ func describePhase(p faults.Phase, nodes []string) string {
 }
 
 // cutLinks lists the cut links between running nodes.
-func cutLinks(p faults.Phase, nodes []string) (cuts [][2]int) {
+func cutLinks(p faults.Phase, nodes []string) [][2]int { return runningLinks(p.Grudge, p, nodes) }
+
+// runningLinks lists those of some links whose nodes are running.
+func runningLinks(links network.Grudge, p faults.Phase, nodes []string) (all [][2]int) {
 	for i, src := range nodes {
 		for j, dest := range nodes {
-			if p.Grudge.Cuts(src, dest) && isRunning(p, src) && isRunning(p, dest) {
-				cuts = append(cuts, [2]int{i, j})
+			if links.Cuts(src, dest) && isRunning(p, src) && isRunning(p, dest) {
+				all = append(all, [2]int{i, j})
 			}
 		}
 	}
-	return cuts
+	return all
 }
 
 // sides numbers the groups of nodes that have no working link to each other. It returns nil if the

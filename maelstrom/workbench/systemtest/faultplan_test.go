@@ -179,7 +179,9 @@ func TestStoredFaultStaysAimedAtTheLeader(t *testing.T) {
 // A node that needs a peer for each reply is correct, although it is silent under these faults.
 func TestSevereFaultsExcuseSilence(t *testing.T) {
 	t.Parallel()
-	for _, fault := range []string{"loss 99%", "slow n1 3s"} {
+	for _, fault := range []string{
+		"loss 99%", "slow n1 3s", "loss n1 99%", "slow n1 | others 3s",
+	} {
 		const flags = "-w lin-kv --node-count 3 --rate 50 --time-limit 12"
 		if r, text := typePlan(t, flags, "2 end "+fault, launchToy("")); r.Verdict != checker.Valid {
 			t.Errorf("%s:\n%s", fault, text)

@@ -73,6 +73,17 @@ func TestMaxOutage(t *testing.T) {
 		"no limit":      {givingUp, forGood, 0, checker.Valid, "At 2.0 s, writes stopped and did not"},
 		"a late fault":  {givingUp, "7.7s end kill n0", 3, checker.Valid, "did not resume"},
 		"a severe loss": {givingUp, "2s 7s loss 100%", 1, checker.Valid, "Withstood"},
+		"slow links of a minority": {
+			givingUp, "2s 7s slow n0 | others 1s", 3, checker.Invalid, "the links n0 | n1, n2",
+		},
+		"a slow node":      {givingUp, "2s 7s slow n0 1s", 3, checker.Invalid, "slowed down n0"},
+		"a lossy minority": {givingUp, "2s 7s loss n0 99%", 3, checker.Invalid, "links of n0"},
+		"a failover from slow links": {
+			takingOver, "2s 7s slow n0 | others 1s", 0.1, checker.Valid, "Withstood 1 fault (slow)",
+		},
+		"no healthy majority": {
+			givingUp, "2s 7s slow n0 | n1 n2 | n3 n4 1s", 1, checker.Valid, "Withstood",
+		},
 		"no majority": {
 			givingUp, "2s 7s partition n0 | n1 | n2 | n3 | n4", 1, checker.Valid, "without a majority",
 		},

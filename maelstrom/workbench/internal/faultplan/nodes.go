@@ -58,7 +58,7 @@ func without(nodes, some []string) []string {
 func (l Line) CheckNodes(nodes []string) error {
 	for _, word := range without(l.words(), nodes) {
 		if keyword(word, nodes) == "" {
-			return l.Errorf("%w", unknown("node", word, slices.Concat(nodes, keywords)))
+			return l.Errorf("%w", l.unknownNode(word, nodes))
 		}
 	}
 	// The leader may be one of the unnamed nodes.
@@ -74,9 +74,17 @@ func (l Line) CheckNodes(nodes []string) error {
 	return nil
 }
 
-// checkSides requires that each side of a cut has nodes of its own.
+// unknownNode returns the error for a word that is neither a node nor a keyword.
+func (l Line) unknownNode(word string, nodes []string) error {
+	if _, isDelay := parseTime(word, ""); isDelay && l.Fault == Slow {
+		return fmt.Errorf("a line has one delay, after all its nodes, as in %s", examples[Slow])
+	}
+	return unknown("node", word, slices.Concat(nodes, keywords))
+}
+
+// checkSides requires that each side of some links has nodes of its own.
 func (t Target) checkSides(fault string, nodes []string) error {
-	if _, cutsLinks := separators[fault]; !cutsLinks {
+	if hasSides := len(t) > 1 || fault == Partition; !hasSides {
 		return nil
 	}
 	side := map[string]int{}
@@ -104,7 +112,7 @@ func (t Target) checkSides(fault string, nodes []string) error {
 	}
 	hasOthersOnOnlySide := len(t) == 1 && hasOthers
 	if hasOthersOnOnlySide || slices.ContainsFunc(t, hasAll) {
-		return errors.New("one side has all nodes, so no link is cut; move some to the other side")
+		return errors.New("one side has all nodes, so the line has no link; move some to the other")
 	}
 	return nil
 }

@@ -3,6 +3,7 @@ package faultplan
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -21,8 +22,11 @@ const (
 	maxNames   = 20_000
 )
 
-// separators has the sign between the groups of each fault that cuts links.
-var separators = map[string]string{Partition: "|", OneWay: "->"}
+// The signs between two groups of nodes, for the links in both directions and in one.
+const bar, arrow = "|", "->"
+
+// linkFaults are the faults that take links.
+var linkFaults = []string{Partition, OneWay, Slow, Loss}
 
 // examples has the remedy for wrong nodes of each fault that takes some.
 var examples = map[string]string{
@@ -30,7 +34,8 @@ var examples = map[string]string{
 	OneWay:    `"one-way n0 -> n1 n2" or "one-way others -> n0"`,
 	Kill:      `"kill n0 n1"`,
 	Pause:     `"pause n0 n1"`,
-	Slow:      `"slow n0 200ms"`,
+	Slow:      `"slow n0 200ms", "slow n0 n1 | n2 40ms" or "slow n0 -> n1 40ms"`,
+	Loss:      `"loss 5%", "loss n0 5%", "loss n0 | n1 5%" or "loss n0 -> n1 5%"`,
 }
 
 // otherNames has the remedy for each fault of --nemesis, or of other tools, that a plan lacks.
@@ -97,9 +102,11 @@ func (l *Line) parse(words []string) (err error) {
 			formatTime(l.Until), formatTime(l.From))
 	}
 	switch l.Fault, words = strings.ToLower(words[2]), words[3:]; l.Fault {
-	case Loss, Duplicate, Reorder:
+	case Duplicate, Reorder:
 		l.Percent, err = parseShare(l.Fault, words)
 		return err
+	case Loss:
+		return l.parseLoss(words)
 	case Slow:
 		return l.parseSlow(words)
 	case Partition, OneWay, Kill, Pause:
@@ -139,8 +146,25 @@ func parseShare(fault string, words []string) (float64, error) {
 	if err == nil && hasSign && percent > 0 && percent <= 100 {
 		return percent, nil
 	}
+	if fault == Loss {
+		return 0, fmt.Errorf("%.40q is not a share above 0%% and up to 100%%; write for example %s",
+			text, examples[Loss])
+	}
 	return 0, fmt.Errorf(`%s affects all links, and takes only a share above 0%% and up to 100%%, `+
 		`not %.40q; write for example "%[1]s 5%%"`, fault, text)
+}
+
+// parseLoss parses optional nodes and an optional share.
+func (l *Line) parseLoss(words []string) (err error) {
+	last := len(words) - 1
+	if last >= 0 && (isNumber(words[last][:1]) || strings.HasSuffix(words[last], "%")) {
+		l.Percent, err = parseShare(Loss, words[last:])
+		words = words[:last]
+	}
+	if err != nil || len(words) == 0 {
+		return err
+	}
+	return l.parseTargets(words)
 }
 
 // parseSlow parses nodes and an optional delay. A plain number is in milliseconds, like --latency.
@@ -156,13 +180,16 @@ func (l *Line) parseSlow(words []string) error {
 	return l.parseTargets(words)
 }
 
-// parseTargets parses the nodes of a fault. A semicolon separates two cuts.
+// parseTargets parses the nodes of a fault. A semicolon separates two sets of links.
 func (l *Line) parseTargets(words []string) error {
 	text := strings.Join(words, " ")
-	separator, cutsLinks := separators[l.Fault]
+	takesLinks := slices.Contains(linkFaults, l.Fault)
 	parts := []string{text}
-	if cutsLinks {
+	if takesLinks {
 		parts = strings.Split(text, ";")
+	}
+	if err := l.parseDirection(text); err != nil {
+		return err
 	}
 	isWrong := func(group []string) bool {
 		return len(group) == 0 || strings.ContainsAny(strings.Join(group, ""), "|<>;%")
@@ -170,10 +197,10 @@ func (l *Line) parseTargets(words []string) error {
 	named := 0
 	for _, part := range parts {
 		groups := []string{part}
-		if cutsLinks {
-			groups = strings.Split(part, separator)
+		if takesLinks {
+			groups = strings.Split(part, l.Separator())
 		}
-		hasWrongSideCount := l.Fault == OneWay && len(groups) != 2
+		hasWrongSideCount := l.Directed && len(groups) != 2
 		var t Target
 		for _, group := range groups {
 			nodes := strings.Fields(strings.ReplaceAll(group, ",", " "))
@@ -187,6 +214,19 @@ func (l *Line) parseTargets(words []string) error {
 			t = append(t, nodes)
 		}
 		l.Targets = append(l.Targets, t)
+	}
+	return nil
+}
+
+// parseDirection sets Directed. For slow and loss, that depends on the sign between their groups.
+func (l *Line) parseDirection(text string) error {
+	if l.Fault != Slow && l.Fault != Loss {
+		l.Directed = l.Fault == OneWay
+		return nil
+	}
+	l.Directed = strings.Contains(text, arrow)
+	if l.Directed && strings.Contains(text, bar) {
+		return fmt.Errorf("it has both %q and %q; write a line for each", bar, arrow)
 	}
 	return nil
 }

@@ -38,16 +38,18 @@ type Line struct {
 	// From and Until count from the start of the load.
 	From, Until time.Duration
 	Fault       string
-	// Targets has the cuts of a partition or of one-way. Kill, pause and slow have one target with
-	// one group, and the other faults have none.
+	// Targets has the cuts of a partition or of one-way, and the links of slow or loss. Kill and
+	// pause have one target with one group. A fault of all links has none.
 	Targets []Target
-	// Percent is the share of the messages that a fault affects, and Delay is that of a slow node.
+	// Directed reports that each target has senders and receivers, as in "n0 -> n1".
+	Directed bool
+	// Percent is the share of the messages that a fault affects, and Delay is what slow adds.
 	// Each is 0 for the value that a drawn fault has.
 	Percent float64
 	Delay   time.Duration
 }
 
-// Target has the groups of nodes between which links are cut, or the one group that is hit.
+// Target has the groups of nodes whose links a fault affects, or the one group that it hits.
 type Target [][]string
 
 // Faults returns the names of the plan's faults, each once.
@@ -90,11 +92,19 @@ func (l Line) String() string {
 		for _, group := range t {
 			groups = append(groups, strings.Join(group, " "))
 		}
-		targets = append(targets, strings.Join(groups, " "+separators[l.Fault]+" "))
+		targets = append(targets, strings.Join(groups, " "+l.Separator()+" "))
 	}
 	what := strings.TrimSpace(strings.Join(targets, "; ") + " " + l.Value())
 	return strings.TrimSpace(
 		fmt.Sprintf("%-8s %-8s %-10s %s", formatTime(l.From), formatTime(l.Until), l.Fault, what))
+}
+
+// Separator returns the sign between the groups of a target.
+func (l Line) Separator() string {
+	if l.Fault == OneWay || l.Directed {
+		return arrow
+	}
+	return bar
 }
 
 // Value returns the share or the delay as a file has it, or "" if the line has neither.

@@ -11,12 +11,14 @@ import { addLine, along, clientLane, layOutRing, toward } from './ring.js';
 /** @import {Ring} from './ring.js' */
 
 /**
- * Draws the links. A cut link is dotted, with a bar near the node that receives nothing.
+ * Draws the links. A cut link is dotted, with a bar near the node that receives nothing. A slow
+ * or lossy link is dashed.
  * @param {Element} root
  * @param {Ring} ring
  * @param {Playback} playback
  */
-function drawLinks(root, ring, { cuts, run }) {
+function drawLinks(root, ring, { cuts, run, phase }) {
+  const degraded = new Set(phase.degraded?.map(String));
   const places = [...ring.places].slice(0, run.nodes.length);
   for (const service of run.services) {
     const place = ring.places.get(service) ?? ring.center;
@@ -24,7 +26,9 @@ function drawLinks(root, ring, { cuts, run }) {
   }
   places.forEach(([from, a], i) => places.forEach(([to, b], j) => {
     const isCut = cuts.has(`${i},${j}`);
-    if (i < j) addLine(root, a, b, isCut || cuts.has(`${j},${i}`) ? 'link cut' : 'link');
+    const isIn = (/** @type {Set<string>} */ set) => set.has(`${i},${j}`) || set.has(`${j},${i}`);
+    const working = isIn(degraded) ? 'link degraded' : 'link';
+    if (i < j) addLine(root, a, b, isIn(cuts) ? 'link cut' : working);
     if (!isCut || i === j) return;
     const share = 1 - (ring.radius + 15) / Math.hypot(b.x - a.x, b.y - a.y);
     const barrier = addLine(root, along(a, b, share, -8), along(a, b, share, 8), 'barrier');

@@ -36,6 +36,8 @@ function nodeSigns({ run }) {
       run.isRaft && small),
     writtenSign('{key: value}', 'values', 'stored', run.hasValues && small),
     drawnSign('M0 -8V8', 'barrier', 'cut link', hasCuts),
+    drawnSign('M-9 0H9', 'link degraded', 'slow or lossy link',
+      run.phases.some(({ degraded }) => degraded)),
     writtenSign('A B', 'side', 'sides of a partition', run.phases.some(({ groups }) => groups)),
   ];
 }

@@ -70,6 +70,7 @@
  * @property {string[]} [paused]
  * @property {number[]} [groups] each node's side of a partition
  * @property {[number, number][]} [cuts] sender and receiver of each cut link, in small clusters
+ * @property {[number, number][]} [degraded] those of each link that is slow or lossy
  */
 
 /**
