@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 	"time"
@@ -93,10 +94,19 @@ func (o Request) checkFaults(nodes []*transport.Remote) error {
 		option = "--nemesis-plan " + o.NemesisPlan
 	}
 	for _, n := range nodes {
-		if err := n.Cause(context.Background(), transport.Faults{}); err != nil {
+		if err := checkAcceptsFaults(n); err != nil {
 			why := n.Status.Node + ": " + err.Error()
 			return &Error{Option: option, Why: why}
 		}
 	}
 	return nil
+}
+
+// checkAcceptsFaults changes no fault of the node. One that has faults has accepted them.
+func checkAcceptsFaults(n *transport.Remote) error {
+	active, err := n.Faults(context.Background())
+	if err != nil || !reflect.DeepEqual(active, transport.Faults{}) {
+		return err
+	}
+	return n.Cause(context.Background(), active)
 }

@@ -157,6 +157,9 @@ func (b *bench) facts() *figures.Facts {
 	if b.nemesis != nil {
 		f.Phases = b.nemesis.Record()
 	}
+	if b.remote != nil {
+		b.remote.includeKept(f.Phases, f.Nodes)
+	}
 	if b.members != nil {
 		f.Calls = b.members.Calls
 	}

@@ -2,10 +2,8 @@ package run
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"reflect"
 	"slices"
 	"sync"
 	"time"
@@ -26,6 +24,9 @@ type remote struct {
 	queues  []chan transport.Faults // for each node, the latest faults that it has not been sent
 	renewal time.Duration           // interval at which the faults are renewed
 	before  []map[string]int        // messages that each node had sent before the test, by type
+	injects bool                    // the test has faults of its own
+	// kept has, by node, the faults from before the test that hold throughout it.
+	kept map[string]transport.Faults
 	// missed is called if a node has not accepted its part of a fault since the given time.
 	missed func(node string, since time.Time, err error)
 }
@@ -71,7 +72,8 @@ func (r *remote) SetWeather(w network.Weather) {
 	}
 }
 
-// start starts sending faults to the nodes. The returned function stops that and clears all faults.
+// start starts sending faults to the nodes. The returned function stops that, and leaves only the
+// faults that are kept.
 func (r *remote) start(c *process.Cluster, warn func(string)) (end func()) {
 	r.Cluster = c
 	r.findFaults(warn)
@@ -82,25 +84,13 @@ func (r *remote) start(c *process.Cluster, warn func(string)) (end func()) {
 		r.queues = append(r.queues, queue)
 		senders.Go(func() {
 			if r.run(ctx, n, queue) {
-				clearFaults(n, warn)
+				r.clearFaults(n, warn)
 			}
 		})
 	}
 	return func() {
 		cancel()
 		senders.Wait()
-	}
-}
-
-// findFaults warns about faults that were already active before this test.
-func (r *remote) findFaults(warn func(string)) {
-	for _, n := range r.nodes {
-		f, err := n.Faults(context.Background())
-		if err == nil && !reflect.DeepEqual(f, transport.Faults{}) {
-			text, _ := json.Marshal(f)
-			warn(fmt.Sprintf("WARN %s has faults from before this test: %s; "+
-				"clear them with curl -d '{}' %s/faults", n.Status.Node, text, n.Address))
-		}
 	}
 }
 
@@ -119,7 +109,7 @@ func (r *remote) run(ctx context.Context, n *transport.Remote, queue <-chan tran
 			begun := time.Now()
 			err := sendFaults(round, n, now, queue)
 			interrupted := errors.Is(err, context.Canceled) && time.Since(begun) < reachPause
-			if err != nil && now.From != nil && !interrupted {
+			if err != nil && now.ForMS > 0 && !interrupted {
 				r.missed(n.Status.Node, begun, err)
 			}
 		}
@@ -133,11 +123,11 @@ func (r *remote) run(ctx context.Context, n *transport.Remote, queue <-chan tran
 	return disturbed
 }
 
-// clearFaults ends the faults of a node.
-func clearFaults(n *transport.Remote, warn func(string)) {
+// clearFaults ends the faults of a node, except those that are kept.
+func (r *remote) clearFaults(n *transport.Remote, warn func(string)) {
 	ctx, cancel := context.WithTimeout(context.Background(), reachLimit)
 	defer cancel()
-	if sendFaults(ctx, n, transport.Faults{}, nil) != nil {
+	if sendFaults(ctx, n, r.kept[n.Status.Node], nil) != nil {
 		warn(fmt.Sprintf("WARN could not clear the faults of %s: they expire within %v",
 			n.Status.Node, faultTTL))
 	}
@@ -157,7 +147,8 @@ func sendFaults(
 	return nil
 }
 
-// faultsOf returns the faults that a node must apply to its incoming messages.
+// faultsOf returns the faults that a node must apply: those that are kept, and the test's own for
+// its incoming messages.
 func (r *remote) faultsOf(node string, w network.Weather) transport.Faults {
 	from := map[string]transport.Fault{}
 	for _, n := range r.nodes {
@@ -168,10 +159,15 @@ func (r *remote) faultsOf(node string, w network.Weather) transport.Faults {
 			from[other] = fault
 		}
 	}
+	all := r.kept[node]
 	if len(from) == 0 {
-		return transport.Faults{}
+		return all
 	}
-	return transport.Faults{From: from, ForMS: int(faultTTL.Milliseconds())}
+	for other, fault := range all.From {
+		from[other] = combine(from[other], fault)
+	}
+	all.From, all.ForMS = from, int(faultTTL.Milliseconds())
+	return all
 }
 
 // missedFaultNote is the name of a judge.MissedFault in the history.

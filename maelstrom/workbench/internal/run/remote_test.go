@@ -204,12 +204,7 @@ func TestFaultsOfARunningCluster(t *testing.T) {
 		}
 	}
 	end()
-	last := map[string]string{}
-	for len(m.faults) > 0 {
-		node, faults, _ := strings.Cut(<-m.faults, " ")
-		last[node] = faults
-	}
-	if last["n1"] != "{}" || last["n2"] != "{}" {
+	if last := m.lastFaults(); last["n1"] != "{}" || last["n2"] != "{}" {
 		t.Errorf("last fault requests: %v, want empty ones", last)
 	}
 }
@@ -223,6 +218,79 @@ func TestWarnsAboutExistingFaults(t *testing.T) {
 	r.start(nil, func(why string) { said = append(said, why) })()
 	if len(said) != 1 || !strings.Contains(said[0], `n2 has faults from before this test: {"cut":["n1"]}`) {
 		t.Errorf("said %q", said)
+	}
+}
+
+// lastFaults returns the last faults that each node was sent.
+func (m *fakeCluster) lastFaults() map[string]string {
+	last := map[string]string{}
+	for len(m.faults) > 0 {
+		node, faults, _ := strings.Cut(<-m.faults, " ")
+		last[node] = faults
+	}
+	return last
+}
+
+func TestExistingFaultsHoldThroughoutATest(t *testing.T) {
+	t.Parallel()
+	const (
+		own      = `{"from":{"n1":{"loss":0.5,"delay_ms":40}},"to":{"n1":{"delay_ms":7}}}`
+		combined = `{"from":{"n1":{"loss":0.75,"delay_ms":50}},"to":{"n1":{"delay_ms":7}},` +
+			`"for_ms":10000}`
+	)
+	m := &fakeCluster{faults: make(chan string, 100), left: map[string]string{"n2": own}}
+	r := m.connect(t, faults.Partition)
+	r.injects, r.missed = true, func(string, time.Time, error) {}
+	var said []string
+	end := r.start(nil, func(why string) { said = append(said, why) })
+	r.SetWeather(network.Weather{Links: map[[2]string]network.LinkFault{
+		{"n1", "n2"}: {LossShare: 0.5, SlowBy: 10 * time.Millisecond},
+	}})
+	for got := ""; got != "n2 "+combined; {
+		if got = <-m.faults; got != "n1 {}" && got != "n2 "+combined {
+			t.Fatalf("a node was sent %s", got)
+		}
+	}
+	end()
+	if last := m.lastFaults(); last["n2"] != own {
+		t.Errorf("n2 is left with %s", last["n2"])
+	}
+	if len(said) != 1 || !strings.Contains(said[0], own+"; the test keeps them") {
+		t.Errorf("said %q", said)
+	}
+}
+
+// Faults with a time limit may be those of a bench that was killed.
+func TestExpiringFaultsEndBeforeATest(t *testing.T) {
+	t.Parallel()
+	m := &fakeCluster{
+		faults: make(chan string, 100),
+		left:   map[string]string{"n2": `{"cut":["n1"],"for_ms":10000}`},
+	}
+	r := m.connect(t, faults.Partition)
+	r.injects = true
+	said := ""
+	r.start(nil, func(why string) { said += why })()
+	if last := m.lastFaults(); last["n2"] != "{}" || !strings.Contains(said, "has ended them") {
+		t.Errorf("n2 is left with %q; said %q", last["n2"], said)
+	}
+}
+
+// Together, the existing cut and the planned one leave no majority.
+func TestExistingFaultsCountInTheFigures(t *testing.T) {
+	t.Parallel()
+	plan := filepath.Join(t.TempDir(), "plan.txt")
+	if err := os.WriteFile(plan, []byte("0s end partition n1"), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	for _, own := range []string{
+		`{"cut":["n3"]}`, `{"from":{"n3":{"loss":1}}}`, `{"to":{"n3":{"loss":1}}}`,
+	} {
+		m := &fakeCluster{faults: make(chan string, 100), left: map[string]string{"n2": own}}
+		r, err := Test(t.Context(), m.describe(t, 3, options.Flags{NemesisPlan: plan}), io.Discard)
+		if err != nil || r.Faults.Allowed != 0 || r.Faults.NoMajority == 0 {
+			t.Errorf("%s: %+v, %v", own, r.Faults, err)
+		}
 	}
 }
 

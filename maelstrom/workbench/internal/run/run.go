@@ -92,7 +92,8 @@ func (b *bench) useMachine(m inprocess.Machine) {
 	b.machine, b.clock, b.sleep, b.busy = m, clock.New(), clock.SleepExactly, clock.Saturation
 	switch nodes := b.Test.Nodes; {
 	case nodes.Cluster != nil:
-		b.remote = &remote{nodes: nodes.Cluster, renewal: faultRenewal}
+		injects := len(b.Test.Faults.Names()) > 0
+		b.remote = &remote{nodes: nodes.Cluster, renewal: faultRenewal, injects: injects}
 		b.launch = process.Function(transport.Attach(nodes.Cluster, transport.NewTest()))
 	case nodes.MaelstromLauncher:
 		b.launch = process.MaelstromProgram(nodes.Bin)
