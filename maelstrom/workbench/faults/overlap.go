@@ -58,10 +58,15 @@ func (p *Phase) Include(w network.Weather, nodes []string) {
 // linkFaults returns Phase.Links and Phase.LinkFaults.
 func (n *Nemesis) linkFaults() (links network.Grudge, texts []string) {
 	for _, e := range n.active {
-		if len(e.Links) > 0 {
-			links = links.Union(e.Links)
-			texts = append(texts, e.Kind+" on the links "+nameLinks(e.resolved, ""))
+		if len(e.Links) == 0 {
+			continue
 		}
+		what := "slow links "
+		if e.Fault == Loss {
+			what = "lossy links "
+		}
+		links = links.Union(e.Links)
+		texts = append(texts, what+nameLinks(e.resolved, ""))
 	}
 	return links, texts
 }

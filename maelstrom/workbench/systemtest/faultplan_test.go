@@ -204,10 +204,12 @@ func TestPassWithAnEmptyPlanSaysSo(t *testing.T) {
 
 func TestFinalReadsWaitForDelayedMessages(t *testing.T) {
 	t.Parallel()
-	r, text := typePlan(t, "-w broadcast --node-count 2 --time-limit 2", "0 end slow n1 15s",
-		launchSketch(broadcastReplica(backingOff(time.Minute))))
-	if r.Verdict != checker.Valid || r.Finals.Seconds < 25 {
-		t.Error(text)
+	for _, plan := range []string{"0 end slow n1 15s", "0 end slow n0 -> n1 15s"} {
+		r, text := typePlan(t, "-w broadcast --node-count 2 --time-limit 2", plan,
+			launchSketch(broadcastReplica(backingOff(time.Minute))))
+		if r.Verdict != checker.Valid || r.Finals.Seconds < 25 {
+			t.Error(text)
+		}
 	}
 }
 

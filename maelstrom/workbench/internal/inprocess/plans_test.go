@@ -21,7 +21,7 @@ import (
 
 var (
 	planCount   = flag.Uint64("plans", 20, "how many plans TestOwnNodeIsNeverInvalid draws")
-	outagePlans = flag.Uint64("outage-plans", 4, "how many plans TestOwnNodeKeepsMaxOutage draws")
+	outagePlans = flag.Uint64("outage-plans", 4, "how many plans the tests with --max-outage draw")
 )
 
 var workloads = []string{
@@ -40,6 +40,26 @@ func TestOwnNodeIsNeverInvalid(t *testing.T) {
 			plan, flags := d.plan(), d.flags()
 			r, text := playPlan(t, plan, fmt.Sprintf("-w %s --seed %d %s", workload, seed, flags))
 			t.Logf("%s: %s", flags, r.Verdict)
+			if r.Verdict == checker.Invalid {
+				t.Errorf("the plan:\n%s\n%s", plan, text)
+			}
+		})
+	}
+}
+
+// Slow and lossy links must not get our node accused either, not even of an outage.
+func TestOwnNodeIsNeverInvalidOnBadLinks(t *testing.T) {
+	first := testseed.Get(t)
+	for i := range max(short.Runs(*outagePlans), 1) {
+		seed := first + i
+		t.Run(fmt.Sprintf("seed %d", seed), func(t *testing.T) {
+			t.Parallel()
+			d := newDraws(seed)
+			d.nodes, d.seconds = oneOf(d, 3, 5), 12
+			plan := d.planOf(d.badLinks)
+			r, text := playPlan(t, plan, fmt.Sprintf("--max-outage 5s --latency 10 --seed %d "+
+				"--rate 30 --node-count %d --time-limit %d", seed, d.nodes, d.seconds))
+			t.Logf("the longest outage lasted %.0f ms", r.Figures.LongestOutage.MS())
 			if r.Verdict == checker.Invalid {
 				t.Errorf("the plan:\n%s\n%s", plan, text)
 			}
@@ -153,6 +173,15 @@ func (d draws) partitionOrKill() string {
 			return fault
 		}
 	}
+}
+
+func (d draws) badLinks() string {
+	some := oneOf(d, "n0", "n1 n2", "leader", "follower")
+	links := oneOf(d, some, some+" | others", some+" -> others", "others -> "+some, "n0 | n1")
+	return oneOf(d,
+		"slow "+links+" "+oneOf(d, "", "20ms", "200ms", "2s", "8s"),
+		"loss "+links+" "+oneOf(d, "", "5%", "50%", "90%", "100%"),
+	)
 }
 
 func (d draws) planOf(fault func() string) string {
