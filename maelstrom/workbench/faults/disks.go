@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"maelraft/maelstrom/workbench/internal/faultplan"
+	"maelraft/maelstrom/workbench/network"
 )
 
 // disks has the data directories of the nodes. The nemesis calls it for several nodes at once.
@@ -25,12 +26,11 @@ func (n *Nemesis) damage(e *episode, id string) {
 	}
 }
 
-// slowDisks gives each disk the longest delay of the active faults, and reports whether any has
-// one. A node is spared until it has answered init, because the init timeout would expire. The
-// caller holds mu.
-func (n *Nemesis) slowDisks() (isAnySlow bool) {
+// slowDisks gives each disk the longest delay of the active faults. A node is spared until it has
+// answered init, because the init timeout would expire. The caller holds mu.
+func (n *Nemesis) slowDisks() {
 	if n.Disks == nil {
-		return false
+		return
 	}
 	notUp := slices.Concat(n.down(), n.starting)
 	for _, id := range n.Nodes {
@@ -39,9 +39,17 @@ func (n *Nemesis) slowDisks() (isAnySlow bool) {
 			if slices.Contains(e.slowDisk, id) && !slices.Contains(notUp, id) {
 				delay = max(delay, e.delay)
 			}
-			isAnySlow = isAnySlow || len(e.slowDisk) > 0
 		}
 		n.Disks.Slow(id, delay)
 	}
-	return isAnySlow
+}
+
+// slowDisksAsWeather describes the slow disks for the figures. Requests may queue up behind the
+// syncs, so even a short delay can make a correct node arbitrarily slow. The caller holds mu.
+func (n *Nemesis) slowDisksAsWeather() network.Weather {
+	w := network.Weather{SlowBy: map[string]time.Duration{}}
+	for _, id := range n.victims(func(e *episode) []string { return e.slowDisk }) {
+		w.SlowBy[id] = faultplan.End
+	}
+	return w
 }
