@@ -97,6 +97,8 @@ type Config struct {
 	// Redeliver keeps the oldest messages to a node that is down for its next process. Otherwise
 	// all of them are lost.
 	Redeliver bool
+	// LimitsPaused gives the queue of a paused node the limit of Redeliver, as Maelstrom does.
+	LimitsPaused bool
 	// ShowSent and ShowReceived print each message on stderr when it is sent or received.
 	ShowSent, ShowReceived bool
 	Journal                *Journal // records every message; may be nil
@@ -207,6 +209,15 @@ func (rt *Network) SetWeather(w Weather) {
 
 // maxRedelivered is how many messages upstream Maelstrom keeps for a node that it has killed.
 const maxRedelivered = 10
+
+// queueLimit returns how many messages may wait for a node, if a fault limits that. The caller
+// holds mu.
+func (rt *Network) queueLimit(node string) (limit int, isLimited bool) {
+	if rt.weather.Down[node] {
+		return rt.keptWhileDown(), true
+	}
+	return maxRedelivered, rt.LimitsPaused && rt.weather.Paused[node]
+}
 
 // keptWhileDown returns how many messages may wait for a node that is down.
 func (rt *Network) keptWhileDown() int {
@@ -367,8 +378,8 @@ func (rt *Network) post(m protocol.Message) {
 		late, held = rt.drawDelays(m)
 	}
 	now := rt.Clock.Now()
-	if rt.weather.Down[m.Dest] {
-		room := max(rt.keptWhileDown()-ib.size(), 0)
+	if limit, isLimited := rt.queueLimit(m.Dest); isLimited {
+		room := max(limit-ib.size(), 0)
 		late = late[:min(len(late), room)]
 	}
 	if len(late) == 0 {

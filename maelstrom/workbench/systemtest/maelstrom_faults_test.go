@@ -73,6 +73,18 @@ func killedAndPaused(t *testing.T, nodes int, start func(*sketch)) (Result, []ne
 	return r, nemesisOps(t, r)
 }
 
+// Maelstrom drops the messages for which a paused node has no room, and maelraft test keeps them.
+func TestMaelstromLimitsTheQueueOfAPausedNode(t *testing.T) {
+	t.Parallel()
+	const flags = "-w echo --node-count 2 --time-limit 8 --nemesis pause --nemesis-interval 1 --seed 7"
+	nodes := pingers("", 20*time.Millisecond)
+	limited, _ := mustRun(t, "", maelstromOptions(t, flags), using(nodes))
+	kept, _ := mustType(t, flags, nodes)
+	if limited.Faults.Dropped == 0 || kept.Faults.Dropped > 0 || kept.Faults.Effective["pause"] == 0 {
+		t.Errorf("got %+v and %+v", limited.Faults, kept.Faults)
+	}
+}
+
 func TestMaelstromTargets(t *testing.T) {
 	t.Parallel()
 	for nodes, want := range map[int]map[string][]int{

@@ -91,6 +91,16 @@ func TestOwnNodeKeepsMaxOutage(t *testing.T) {
 	}
 }
 
+// Raft's rules presume stable storage, so a wiped node breaks none of them.
+func TestCheckOfRaftEndsAtAWipe(t *testing.T) {
+	t.Parallel()
+	r, text := playPlan(t, "1s 1.5s wipe leader", "--raft --node-count 3 --time-limit 3 --seed 1")
+	if r.Verdict != checker.Unknown || len(r.Raft.Findings) > 0 ||
+		!strings.Contains(r.Raft.Note, "only the first 1.0 s") {
+		t.Error(text)
+	}
+}
+
 // The other nodes have the data, and give it back.
 func TestOwnNodeSurvivesAWipedMinority(t *testing.T) {
 	first := testseed.Get(t)

@@ -254,7 +254,8 @@ func (b *bench) clusterConfig() process.Config {
 		Network: network.Config{
 			Clock: b.clock, Sleep: b.sleep, Seed: t.Seed, Delay: t.Faults.Delay,
 			Quirks: t.Rules.Quirks, Journal: b.journal, Redeliver: t.Faults.Redeliver,
-			ShowSent: t.Output.LogNetSend, ShowReceived: t.Output.LogNetRecv,
+			LimitsPaused: t.Faults.AsMaelstrom,
+			ShowSent:     t.Output.LogNetSend, ShowReceived: t.Output.LogNetRecv,
 		},
 		LogDir: b.dir.File(store.LogsDir), LogLimit: t.Output.LogLimit,
 		DataFlag: nodes.DataFlag, DataDir: b.dir.File(store.DataDir),
