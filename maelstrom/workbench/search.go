@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"strconv"
+	"strings"
 	"time"
 
 	"maelraft/maelstrom/internal/base/printable"
@@ -19,13 +21,14 @@ import (
 
 // SearchCommand is the command line of maelraft search.
 type SearchCommand struct {
-	Bin       string        `help:"Node program to test. Without it, the built-in node is tested, with data directories." placeholder:"PATH"`
-	DataFlag  string        `help:"Give each node a data directory through this flag, for example --data-flag=--data-dir. Without it, no node of --bin is restarted." placeholder:"FLAG"`
-	Seed      uint64        `help:"Seed for the schedules. The seed is printed and stored. Default: a random one, as with 0." default:"0"`
-	Clusters  int           `help:"Number of clusters to play, unless one breaks a rule. Default: 2000." default:"0" placeholder:"N"`
-	RaftNames string        `help:"What the nodes' own names for Raft's types and fields mean, for example ballot=request_vote,epoch=term. The bench prints a draft if it cannot read a message (docs/scenarios.md)." placeholder:"MAP"`
-	Output    virtualOutput `embed:""`
-	NodeArgs  []string      `help:"Arguments for the nodes, after --." arg:"" optional:"" name:"node-args"`
+	Bin        string        `help:"Node program to test. Without it, the built-in node is tested, with data directories." placeholder:"PATH"`
+	DataFlag   string        `help:"Give each node a data directory through this flag, for example --data-flag=--data-dir. Without it, no node of --bin is restarted." placeholder:"FLAG"`
+	Seed       uint64        `help:"Seed for the schedules. The seed is printed and stored. Default: a random one, as with 0." default:"0"`
+	Clusters   int           `help:"Number of clusters to play, unless one breaks a rule. Default: 2000." default:"0" placeholder:"N"`
+	RaftNames  string        `help:"What the nodes' own names for Raft's types and fields mean, for example ballot=request_vote,epoch=term. The bench prints a draft if it cannot read a message (docs/scenarios.md)." placeholder:"MAP"`
+	ClockDrift string        `help:"Make some nodes' clocks run this much faster than the others, for example 30%, to test a lease. At 100% they run twice as fast. The schedule stores the speeds. Default: no drift." placeholder:"PERCENT"`
+	Output     virtualOutput `embed:""`
+	NodeArgs   []string      `help:"Arguments for the nodes, after --." arg:"" optional:"" name:"node-args"`
 }
 
 // Help returns the details in the help of search. kong calls it.
@@ -48,15 +51,19 @@ func (c SearchCommand) search(ctx context.Context, out *report.Printer, s *virtu
 		option := fmt.Sprint("--clusters ", c.Clusters)
 		return &OptionError{Option: option, Why: "it must not be negative"}
 	}
+	if s.ClockDrift, err = parseClockDrift(c.ClockDrift); err != nil {
+		return err
+	}
 	c.Clusters = cmp.Or(c.Clusters, search.DefaultClusters)
 	s.Seed = cmp.Or(c.Seed, options.DrawSeed())
-	out.Say("Searching %s of %s in virtual time, with seed %d",
-		printable.Count(c.Clusters, "cluster", "clusters"), describeProgram(program), s.Seed)
 	progress := newSearchProgress(os.Stderr, c.Output.Quiet)
 	config := search.Config{
 		Program: program, Seed: s.Seed, Clusters: c.Clusters, Retries: true,
-		Progress: progress.show,
+		Drift: s.ClockDrift, Progress: progress.show,
 	}
+	out.Say("Searching %s of %s in virtual time, with %s",
+		printable.Count(c.Clusters, "cluster", "clusters"), describeProgram(program),
+		replay.DescribeSearch(config))
 	outcome, err := search.Run(ctx, config)
 	progress.line.Erase(os.Stderr)
 	s.Clusters, s.Actions, s.Served = outcome.Clusters, outcome.Actions, outcome.Served
@@ -68,7 +75,7 @@ func (c SearchCommand) search(ctx context.Context, out *report.Printer, s *virtu
 		coverage := outcome.Coverage(config)
 		s.Coverage, s.Unserved = &coverage, outcome.Unserved
 		s.Clusters -= outcome.RetryClusters // a grader may compare the count with --clusters
-		sayCoverage(out, outcome, coverage)
+		sayCoverage(out, outcome, coverage, config.Drift)
 		s.Reasons = outcome.Inconclusive
 		if outcome.Valid() {
 			s.Verdict = checker.Valid
@@ -85,6 +92,22 @@ func (c SearchCommand) search(ctx context.Context, out *report.Printer, s *virtu
 	s.SecondsToFind = progress.played.Seconds()
 	s.conclude(out, r, nil, c.Output.Store, replay.Origin(config, f))
 	return nil
+}
+
+// parseClockDrift returns the percentage of --clock-drift. It requires the percent sign, because a
+// plain 2 could also be a factor or a time.
+func parseClockDrift(text string) (int, error) {
+	if text == "" {
+		return 0, nil
+	}
+	number, hasSign := strings.CutSuffix(text, "%")
+	percent, err := strconv.Atoi(strings.TrimSpace(number))
+	if hasSign && err == nil && percent >= 0 && percent <= virtual.MaxDrift {
+		return percent, nil
+	}
+	why := fmt.Sprintf("it must be a whole percentage from 0%% to %d%%, such as 30%%: how much "+
+		"faster some clocks run than the others", virtual.MaxDrift)
+	return 0, &OptionError{Option: "--clock-drift " + text, Why: why}
 }
 
 // describeShrinking returns the line before the story of a finding.

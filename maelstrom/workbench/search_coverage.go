@@ -17,8 +17,9 @@ const (
 	maxGapRules = 5
 )
 
-// sayCoverage says what a search without a finding has shown, and what it has not.
-func sayCoverage(out *report.Printer, o search.Outcome, c search.Coverage) {
+// sayCoverage says what a search without a finding has shown, and what it has not. drift is in
+// percent.
+func sayCoverage(out *report.Printer, o search.Outcome, c search.Coverage, drift int) {
 	out.Say("")
 	clusters := printable.Count(o.Clusters-o.RetryClusters, "cluster", "clusters")
 	if o.RetryClusters > 0 {
@@ -45,7 +46,11 @@ func sayCoverage(out *report.Printer, o search.Outcome, c search.Coverage) {
 	for _, never := range c.Never {
 		out.Say("Never happened: %s.", never)
 	}
-	out.Say("Not searched: a crash within a step, clock drift, and other seeds.")
+	clocks := "clock drift"
+	if drift > 0 {
+		clocks += fmt.Sprintf(" above %d%%", drift)
+	}
+	out.Say("Not searched: a crash within a step, %s, and other seeds.", clocks)
 	out.Say("Nor were changes of members, or clusters of fewer than 3 or more than 5 nodes.")
 	sayInconclusive(out, o.Inconclusive)
 }

@@ -8,6 +8,7 @@ import (
 	"maelraft/maelstrom/workbench/figures"
 	"maelraft/maelstrom/workbench/internal/raftcheck"
 	"maelraft/maelstrom/workbench/internal/search"
+	"maelraft/maelstrom/workbench/internal/virtual"
 	"maelraft/maelstrom/workbench/report"
 )
 
@@ -27,7 +28,7 @@ func TestCoverageFitsTheScreen(t *testing.T) {
 			search.Gap{Rules: raftcheck.RuleNames()[:4+n%10], Clusters: 1000, Why: why})
 	}
 	var text strings.Builder
-	sayCoverage(report.NewPrinter(&text, false), o, c)
+	sayCoverage(report.NewPrinter(&text, false), o, c, virtual.MaxDrift)
 	screen := printable.Screen{Columns: 80, Rows: 24}
 	const verdictAndPrompt = 3
 	summary := screen.Fit(strings.TrimSpace(text.String())) + "\n"

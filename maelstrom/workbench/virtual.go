@@ -47,6 +47,8 @@ type virtualSummary struct {
 	Served   int             `json:"served"`
 	Finding  *findingSummary `json:"finding,omitempty"`
 
+	ClockDrift int `json:"clock_drift_percent,omitempty"` // only of a search
+
 	Coverage *search.Coverage `json:"coverage,omitempty"` // only of a search without a finding
 	Unserved figures.Unserved `json:"unserved,omitzero"`  // likewise
 
@@ -68,6 +70,8 @@ type findingSummary struct {
 	ActionsBefore int      `json:"actions_before,omitempty"`
 	Story         []string `json:"story"`
 	Needs         string   `json:"needs,omitempty"`
+
+	Drift map[string]int `json:"drift,omitempty"`
 }
 
 // virtualCommand does the work of a command, and records its outcome in the summary.
@@ -151,7 +155,7 @@ func (s *virtualSummary) tell(out *report.Printer, r *replay.Run) {
 	if played := r.Summary(); played.Finding != nil {
 		s.Finding = &findingSummary{
 			Rule: played.Finding.Rule, Text: played.Finding.Text, Actions: played.Actions,
-			Story: played.Story, Needs: played.Needs,
+			Story: played.Story, Needs: played.Needs, Drift: played.Drift,
 		}
 	}
 }

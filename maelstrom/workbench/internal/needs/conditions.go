@@ -49,6 +49,17 @@ func (p *prover) examineClock() {
 	}
 }
 
+// examineDrift gives all clocks the same speed.
+func (p *prover) examineDrift() {
+	trial := p.run.schedule
+	clocks := story.Clocks(trial.Drift, protocol.Names(trial.Nodes))
+	trial.Drift = virtual.Drift{}
+	if clocks != "" && p.isClean(trial) {
+		p.needs.Drift = true
+		p.add("drift (" + clocks + ")")
+	}
+}
+
 // examineSize adds a silent node to an even cluster, which leaves the majority as it is.
 func (p *prover) examineSize() {
 	trial := p.run.schedule
@@ -82,13 +93,15 @@ func (p *prover) examineCalm() {
 	}
 }
 
-// examineNetwork is for a run that needs no single event. It leaves out the restarts and the
-// elections after the first leader's, and delivers every message at once.
+// examineNetwork is for a run that needs no single event. It leaves out the drift, the restarts and
+// the elections after the first leader's, and delivers every message at once.
 func (p *prover) examineNetwork() {
 	trial, nodes := p.run.schedule, protocol.Names(p.run.schedule.Nodes)
 	hasOtherFaults := slices.ContainsFunc(trial.Actions, func(a virtual.Action) bool {
 		return a.Do == virtual.Restart
 	})
+	hasOtherFaults = hasOtherFaults || !trial.Drift.IsZero()
+	trial.Drift = virtual.Drift{}
 	if trial.Calm != nil {
 		hasOtherFaults = hasOtherFaults || len(trial.Calm.Running) < len(nodes)
 		calm := *trial.Calm

@@ -1,6 +1,7 @@
 // Package needs says which unusual events a run with a finding needs. It plays the schedule again
 // with each such event made ordinary, and names those without which the finding is gone.
 //
+//   - Clocks that drift get the same speed.
 //   - A restart, a snapshot, a duplicate, or a message of an earlier term is left out.
 //   - A message that arrives after a later one of its sender, or after a new term or role of its
 //     receiver, is delivered before that, and so is a reply that arrives after a client's request.
@@ -12,9 +13,9 @@
 //   - A cluster of even size gets a silent node.
 //   - An outage or outdated requests in the calm phase are left out.
 //
-// If none of these is needed, a replay leaves out the restarts and the elections after the first
-// leader's, and delivers every message at once. If the finding stays, the run needs no fault, and
-// otherwise an unreliable network.
+// If none of these is needed, a replay leaves out the drift, the restarts and the elections after
+// the first leader's, and delivers every message at once. If the finding stays, the run needs no
+// fault, and otherwise an unreliable network.
 //
 // That proves nothing about other schedules, and an event may only set up or reveal the damage of
 // a bug. So the result is about this run, and is no advice.
@@ -40,10 +41,12 @@ type Event struct {
 // Needs is what a run needs. The zero value says that the trials have shown nothing.
 type Needs struct {
 	Events []Event
+	// Drift reports that one of the Events is the drift of the clocks.
+	Drift bool
 	// Even reports that the finding is gone in a cluster with one more node, which is silent.
 	Even bool
-	// NoFault reports that the finding stays without restarts, on a network that delivers every
-	// message at once and in order, and under the first leader.
+	// NoFault reports that the finding stays without drift or restarts, on a network that delivers
+	// every message at once and in order, and under the first leader.
 	NoFault bool
 }
 
@@ -86,6 +89,7 @@ type prover struct {
 }
 
 func (p *prover) examine() {
+	p.examineDrift()
 	for _, t := range p.run.turns {
 		p.examineTurn(t)
 	}

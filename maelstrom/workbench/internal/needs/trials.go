@@ -60,7 +60,7 @@ func (t *trials) relayed(s virtual.Schedule, r relay) virtual.Schedule {
 	if t.err != nil {
 		return s
 	}
-	c, err := t.driver.Start(s.Seed, s.Nodes)
+	c, err := t.driver.StartFor(s)
 	lastOwn := 0 // higher IDs are those of added deliveries
 	for _, a := range s.Actions {
 		lastOwn = max(lastOwn, a.ID)

@@ -41,6 +41,9 @@ func sayChanges(out *report.Printer, r *Run, rulesHeld bool) {
 		out.Say("The finding %s is gone: all rules hold in this schedule. "+
 			"Search again to try others.", rule)
 	}
+	if percent := r.largestDrift(); rulesHeld && percent > 0 {
+		out.Say("A new search needs %s for such clocks.", driftFlag(percent))
+	}
 }
 
 // describeChange says why a replay differs from the run that its schedule was made from.

@@ -107,8 +107,17 @@ func PlayFinding(
 
 // Origin says where the schedule of a finding comes from.
 func Origin(config search.Config, f *search.Finding) string {
-	return fmt.Sprintf("cluster %d of a search with seed %d, shrunk from %d actions",
-		f.Cluster, config.Seed, f.Unshrunk)
+	return fmt.Sprintf("cluster %d of a search with %s, shrunk from %d actions",
+		f.Cluster, DescribeSearch(config), f.Unshrunk)
+}
+
+// DescribeSearch names the settings that determine the clusters of a search.
+func DescribeSearch(config search.Config) string {
+	text := fmt.Sprint("seed ", config.Seed)
+	if config.Drift > 0 {
+		text += " and " + driftFlag(config.Drift)
+	}
+	return text
 }
 
 // Summary says what has happened in a run.
@@ -118,6 +127,7 @@ type Summary struct {
 	Story                    []string         // a sentence for each action
 	Actions, Skipped, Served int
 	Crashed                  bool
+	Drift                    map[string]int // of each fast clock, in percent
 }
 
 // Summary summarizes the run.
@@ -125,6 +135,7 @@ func (r *Run) Summary() Summary {
 	return Summary{
 		Finding: r.finding(), Needs: r.needs.String(), Story: r.story, Actions: len(r.played),
 		Skipped: r.cluster.Skipped(), Served: r.checked.Served, Crashed: r.cluster.Crashed(),
+		Drift: r.schedule.Drift.Percent,
 	}
 }
 
@@ -147,6 +158,7 @@ func (r *Run) Judge(seed uint64, postponed, inconclusive []string) store.Result 
 	result := report.Result{Workload: options.LinKV, Seed: seed, Figures: r.facts().Measure()}
 	judge.Played(&result, r.evidence(), r.checked, postponed, inconclusive)
 	r.adviseOnRetries(result.Findings)
+	r.adviseOnDrift(result.Findings)
 	return store.Result{Result: result}
 }
 
@@ -234,6 +246,9 @@ func (r *Run) Store(root string, result *store.Result, origin string) error {
 			fmt.Sprintf("time     virtual; this page shows an action every %v, "+
 				"whatever the nodes' clock says", virtual.Tick),
 		},
+	}
+	if clocks := r.clocks(); clocks != "" {
+		page.Conditions = append(page.Conditions, "drift    "+clocks)
 	}
 	dir.WriteResult(page, &result.Result, result)
 	return nil

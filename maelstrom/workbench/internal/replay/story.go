@@ -46,11 +46,14 @@ func (r *Run) ending(f *virtual.Finding) []string {
 	return slices.Concat([]string{title}, f.Proof, []string{legend})
 }
 
-// Steps returns the size of the cluster, and the numbered story.
+// Steps returns the size of the cluster, its clocks if they drift, and the numbered story.
 func (r *Run) Steps() []string {
-	size := "In a cluster of " + printable.Count(r.schedule.Nodes, "node", "nodes") + ":"
+	size := "In a cluster of " + printable.Count(r.schedule.Nodes, "node", "nodes")
+	if clocks := r.clocks(); clocks != "" {
+		size += ", where " + clocks
+	}
 	calm := r.story[len(r.played):]
-	return append([]string{size}, story.Lines(story.Of(r.cluster, len(r.played)), calm...)...)
+	return append([]string{size + ":"}, story.Lines(story.Of(r.cluster, len(r.played)), calm...)...)
 }
 
 // Outcome returns the lines after the steps: the broken rule if there is one, and what it needs.
@@ -108,6 +111,9 @@ func (r *Run) captions() (all []report.Caption) {
 		if i < count && !isUntold {
 			all = append(all, report.Caption{At: at + virtual.Tick*5/4, Text: sentences[i]})
 		}
+	}
+	if clocks := r.clocks(); clocks != "" && len(all) > 0 {
+		all[0].Text = "In this run, " + clocks + ". " + all[0].Text
 	}
 	if f := r.finding(); f != nil && len(all) > 0 {
 		all[len(all)-1].Text += strings.TrimRight(" "+r.ending(f)[0]+" "+r.needs.String(), " ")

@@ -103,21 +103,24 @@ func (s *scheduler) cutOff(node string) {
 	}
 }
 
-// wake fires a node's timers until it sends a message. All nodes share one clock, so the timers of
+// wake fires a node's timers until it sends a message. All clocks advance with it, so the timers of
 // the others may be late, as after a pause, but none is ever early.
 func (s *scheduler) wake(node string) {
 	isPunctual := s.chance(s.rates.punctual)
 	for sent := len(s.cluster.Messages()); !s.isOver(); s.idleWakes++ {
 		if isPunctual {
-			node = slices.MinFunc(s.nodes, func(a, b string) int {
-				return cmp.Compare(s.timer(a), s.timer(b))
-			})
+			node = s.firstToWake(s.nodes)
 		}
 		s.act(virtual.Action{Do: virtual.Wake, Node: node})
 		if len(s.cluster.Messages()) > sent || s.timer(node) == never {
 			return
 		}
 	}
+}
+
+// firstToWake returns the node with the earliest timer.
+func (s *scheduler) firstToWake(nodes []string) string {
+	return slices.MinFunc(nodes, func(a, b string) int { return cmp.Compare(s.timer(a), s.timer(b)) })
 }
 
 const never = math.MaxInt64

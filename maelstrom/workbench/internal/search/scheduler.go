@@ -61,7 +61,9 @@ func (o opening) explore(d *virtual.Driver, config Config, number int) (*schedul
 	random := rand.New(rand.NewChaCha8(key))
 	rates := drawProfile(random)
 	rates.nodes = cmp.Or(o.nodes, rates.nodes)
-	cluster, err := d.Start(uint64(random.Uint32()), rates.nodes)
+	empty := virtual.Schedule{Seed: uint64(random.Uint32()), Nodes: rates.nodes}
+	empty.Drift = o.drawDrift(empty, config.Drift)
+	cluster, err := d.StartFor(empty)
 	if err != nil {
 		return nil, err
 	}

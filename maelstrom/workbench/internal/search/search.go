@@ -22,7 +22,7 @@ const DefaultClusters = 2000
 
 // A bug can show in a tangled run that needs all its actions, although a simple run shows it, too.
 // So while the shortest finding has more than readableLength actions, the search continues, up to
-// maxFindings findings.
+// maxFindings findings. It also does while the finding hasIncidentalDrift.
 const (
 	readableLength = 50
 	maxFindings    = 4
@@ -54,6 +54,8 @@ type Config struct {
 	Tables bool
 	// Retries adds clusters after all others if a follower repeats a forwarded request.
 	Retries bool
+	// Drift is the percentage by which some clocks of each cluster run faster than the others.
+	Drift int
 	// Progress, if set, is called after each cluster and each step of shrinking. Calls do not
 	// overlap.
 	Progress func(Progress)
@@ -167,18 +169,30 @@ func (s *search) run(ctx context.Context) (Outcome, error) {
 		return best, err
 	}
 	for range maxFindings - 1 {
-		if len(best.Finding.Schedule.Actions) <= s.readable || ctx.Err() != nil {
+		if s.isPlain(best.Finding) || ctx.Err() != nil {
 			break
 		}
 		next, _ := s.findNext(ctx) // a later error does not refute a confirmed finding
 		if next.Finding == nil {
 			break
 		}
-		if len(next.Finding.Schedule.Actions) < len(best.Finding.Schedule.Actions) {
+		if next.Finding.isSimplerThan(best.Finding) {
 			best = next
 		}
 	}
 	return best, nil
+}
+
+// isPlain reports whether a finding is not worth a search for a simpler one.
+func (s *search) isPlain(f *Finding) bool {
+	return len(f.Schedule.Actions) <= s.readable && !f.hasIncidentalDrift()
+}
+
+func (f *Finding) isSimplerThan(other *Finding) bool {
+	if f.hasIncidentalDrift() != other.hasIncidentalDrift() {
+		return other.hasIncidentalDrift()
+	}
+	return len(f.Schedule.Actions) < len(other.Schedule.Actions)
 }
 
 // findInRetries continues a search without a finding if the nodes repeat forwarded requests.
@@ -269,6 +283,7 @@ func (s *search) play(d *virtual.Driver, number int) played {
 	if f := p.result.First(); f == nil || !virtual.IsStall(f.Rule) {
 		// Any other rule stays broken without a sound network, so all actions can be shrunk.
 		p.schedule.Actions, p.schedule.Calm = cluster.Actions(), nil
+		p.schedule.Drift = cluster.Drift()
 	}
 	return p
 }

@@ -35,12 +35,13 @@ type shrinker struct {
 	progress func(actions int)
 	best     virtual.Schedule
 	messages []*virtual.Message // of the run of best
+	times    []int64            // likewise
 	err      error              // after an error, no trial is played
 }
 
 // minimize removes ever shorter runs of actions until none can be removed.
 func (s *shrinker) minimize() {
-	for before := -1; s.simplifyCalm() || before != len(s.best.Actions); {
+	for before := -1; s.simplifyDrift() || s.simplifyCalm() || before != len(s.best.Actions); {
 		before = len(s.best.Actions)
 		s.removePolls()
 		s.removeNodes()
@@ -153,6 +154,7 @@ func (s *shrinker) adoptFirst(trials [][]virtual.Action) int {
 		return -1
 	}
 	s.best.Actions, s.messages = last.breaking.Schedule().Actions, last.breaking.Messages()
+	s.times = last.breaking.Times()
 	s.progress(len(s.best.Actions))
 	return last.index
 }

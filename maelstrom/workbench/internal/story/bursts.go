@@ -61,7 +61,7 @@ func (n *narrator) tellBurst(burst []Turn) string {
 	}
 	event := fmt.Sprintf("%s gets %d writes from clients (%s)",
 		whole.Node, len(burst), strings.Trim(writes.String(), " ,"))
-	return sentence(event, n.responses(whole)) + n.clock.show(burst[len(burst)-1].Now)
+	return sentence(event, n.responses(whole)) + n.clock.show(burst[len(burst)-1])
 }
 
 // withEntries adds an AppendEntries to a list, or its entries to the request that they continue.

@@ -32,7 +32,7 @@ type narrator struct {
 
 func newNarrator(r Run) *narrator {
 	return &narrator{
-		nodes: r.Nodes, turns: r.Turns(), clock: newClock(r.Times),
+		nodes: r.Nodes, turns: r.Turns(), clock: newClock(r.Times, r.Drift),
 		lastSent: map[[2]string]int{}, leaders: map[string]leadership{},
 		requests: map[string]Turn{}, logEnds: map[string]int64{}, snapshotEnds: map[string]int64{},
 	}
@@ -50,7 +50,7 @@ func Tell(r Run) []string {
 func (n *narrator) tell(t Turn) string {
 	text := sentence(n.event(t), n.responses(t))
 	n.remember(t)
-	return text + n.clock.show(t.Now)
+	return text + n.clock.show(t)
 }
 
 func (n *narrator) remember(t Turn) {

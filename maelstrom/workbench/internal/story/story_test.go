@@ -20,7 +20,9 @@ type run struct {
 	reader   raftmsg.Reader
 }
 
-func (r *run) played() Run { return Run{nodes, r.actions, r.times, r.messages} }
+func (r *run) played() Run {
+	return Run{Nodes: nodes, Actions: r.actions, Times: r.times, Messages: r.messages}
+}
 
 func (r *run) do(a virtual.Action) {
 	r.actions, r.times = append(r.actions, a), append(r.times, r.now)

@@ -12,15 +12,16 @@ import (
 type Run struct {
 	Nodes   []string
 	Actions []virtual.Action
-	// Times has the nodes' clock in each action. It may go on after the last one, so that every part
-	// of a run shows the clock at the same steps.
+	// Times has the cluster's clock in each action. It may go on after the last one, so that every
+	// part of a run shows the clock at the same steps.
 	Times    []int64
 	Messages []*virtual.Message
+	Drift    virtual.Drift
 }
 
 // Of returns the run of a cluster's first n actions.
 func Of(c *virtual.Cluster, n int) Run {
-	return Run{c.Nodes(), c.Actions()[:n], c.Times(), c.Messages()}
+	return Run{c.Nodes(), c.Actions()[:n], c.Times(), c.Messages(), c.Drift()}
 }
 
 // Role is what a node's messages show it to be.
@@ -43,7 +44,7 @@ type State struct {
 type Turn struct {
 	virtual.Action
 	Step int   // the position of the action, counted from 1
-	Now  int64 // the nodes' clock, in microseconds
+	Now  int64 // the cluster's clock, in microseconds
 	In   *virtual.Message
 	Out  []*virtual.Message
 	// Before and After are the node's states around the turn.

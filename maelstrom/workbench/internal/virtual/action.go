@@ -27,7 +27,7 @@ type Action struct {
 	Message Name
 	// Key, From and Value belong to a client's request. A CAS changes From to Value.
 	Key, From, Value int
-	// At, if it is later than the clock, advances the clock before the action.
+	// At, if it is later than the cluster's clock, advances that before the action.
 	At int64
 }
 
@@ -55,7 +55,7 @@ type Message struct {
 	// at 0. A message from or to a client is delivered when it is sent.
 	SentAt      int
 	DeliveredAt []int
-	// Time is the time of sending on the nodes' clock.
+	// Time is the time of sending on the cluster's clock.
 	Time int64
 }
 

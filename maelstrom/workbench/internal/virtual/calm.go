@@ -103,6 +103,9 @@ func (c *Cluster) DescribeCalm() string {
 	if slices.ContainsFunc(c.messages, isLost) {
 		text = "The messages in flight are lost. " + text
 	}
+	if !c.planned.IsZero() {
+		text += " All clocks now have the same speed."
+	}
 	switch calm.Repeat {
 	case OutdatedVotes:
 		text += " A request for a vote that a node must refuse arrives again before each timer."

@@ -9,14 +9,17 @@ import (
 	"maelraft/maelstrom/workbench/internal/raftmsg"
 )
 
-// Cluster is one run of some nodes that share a clock. It executes one action at a time.
+// Cluster is one run of some nodes. It executes one action at a time. Its times are those of one
+// clock, from which the nodes' clocks differ only by a Drift.
 type Cluster struct {
 	driver *Driver
 	seed   uint64
 	nodes  []string
+	// planned is the drift of the schedule. In drift, a calm phase has ended it.
+	planned, drift Drift
 
 	now     int64            // in microseconds
-	timers  map[string]int64 // the latest wake of each node that has a timer
+	timers  map[string]int64 // the latest wake of each node that has a timer, on its own clock
 	spins   map[string]int   // see maxSpins
 	actions []Action
 	times   []int64 // the clock after each action
@@ -51,14 +54,20 @@ func (c *Cluster) Nodes() []string { return c.nodes }
 // HasDisks reports whether the nodes can be restarted.
 func (c *Cluster) HasDisks() bool { return c.driver.hasDisks() }
 
-// Now returns the time on the shared clock, in microseconds.
+// Now returns the time on the cluster's clock, in microseconds.
 func (c *Cluster) Now() int64 { return c.now }
 
 // Timer returns the time at which a node wants to be woken, which may have passed.
 func (c *Cluster) Timer(node string) (at int64, ok bool) {
-	at, ok = c.timers[node]
-	return at, ok
+	local, ok := c.timers[node]
+	return c.drift.reaches(node, local), ok
 }
+
+// localNow returns the time on a node's own clock.
+func (c *Cluster) localNow(node string) int64 { return c.drift.Local(node, c.now) }
+
+// Drift returns the drift with which the Actions repeat the run, also those of a calm phase.
+func (c *Cluster) Drift() Drift { return c.drift }
 
 // Messages returns all messages in the order of sending. Later actions only append to the list.
 func (c *Cluster) Messages() []*Message { return slices.Clip(c.messages) }
@@ -69,7 +78,7 @@ func (c *Cluster) Message(name Name) *Message { return c.byName[name] }
 // Actions returns the actions that have been executed, with those of a calm phase.
 func (c *Cluster) Actions() []Action { return slices.Clip(c.actions) }
 
-// Times returns the time on the shared clock after each of the Actions.
+// Times returns the time on the cluster's clock after each of the Actions.
 func (c *Cluster) Times() []int64 { return slices.Clip(c.times) }
 
 // Skipped returns the number of actions that were not possible.
@@ -81,7 +90,8 @@ func (c *Cluster) Crashed() bool { return c.crash != nil }
 // Schedule returns the schedule that repeats the run so far. Its Rule is empty.
 func (c *Cluster) Schedule() Schedule {
 	s := Schedule{
-		Seed: c.seed, Nodes: len(c.nodes), Disks: c.HasDisks(), Actions: slices.Clone(c.actions),
+		Seed: c.seed, Nodes: len(c.nodes), Disks: c.HasDisks(), Drift: c.planned,
+		Actions: slices.Clone(c.actions),
 	}
 	if c.calm != nil {
 		s.Actions, s.Calm = s.Actions[:c.calm.from], &c.calm.plan
@@ -111,7 +121,7 @@ func (c *Cluster) Do(a Action) (bool, error) {
 	}
 	c.actions, c.now = append(c.actions, a), max(c.now, a.At)
 	c.ids[a.ID], c.highest = true, max(c.highest, a.ID)
-	timer, hasTimer := c.timers[a.Node]
+	timer, hasTimer := c.Timer(a.Node)
 	c.wasDue = append(c.wasDue, hasTimer && timer <= c.now)
 	err := c.execute(a)
 	c.times = append(c.times, c.now)

@@ -104,6 +104,16 @@ func (d *Driver) Start(seed uint64, size int) (*Cluster, error) {
 	return c, nil
 }
 
+// StartFor starts a cluster with the seed, the size and the drift of a schedule.
+func (d *Driver) StartFor(s Schedule) (*Cluster, error) {
+	c, err := d.Start(s.Seed, s.Nodes)
+	if err != nil {
+		return nil, err
+	}
+	c.planned, c.drift = s.Drift, s.Drift // no clock has moved yet
+	return c, nil
+}
+
 func (d *Driver) start(c *Cluster) error {
 	for _, node := range c.nodes { // the processes start up in parallel
 		if err := d.emptyDisk(node); err != nil {
@@ -148,7 +158,7 @@ const (
 
 // Play executes a schedule on a new cluster. It skips the actions that are not possible there.
 func (d *Driver) Play(s Schedule, matching Matching) (*Cluster, error) {
-	c, err := d.Start(s.Seed, s.Nodes)
+	c, err := d.StartFor(s)
 	if err != nil {
 		return nil, err
 	}

@@ -12,8 +12,9 @@ import (
 )
 
 const (
-	// scheduleVersion is the version of the format that Encode writes.
-	scheduleVersion = 1
+	// Encode writes plainVersion if it can, which every release reads. A release that knows no
+	// drift refuses driftVersion.
+	plainVersion, driftVersion = 1, 2
 	// maxID leaves room for the IDs of further actions.
 	maxID = 1 << 30
 )
@@ -25,6 +26,7 @@ type Schedule struct {
 	Nodes int
 	// Disks reports that the nodes had a data directory.
 	Disks bool
+	Drift Drift
 	// Rule is the rule that the run broke, or "".
 	Rule    string
 	Actions []Action
@@ -62,8 +64,19 @@ type storedAction struct {
 // Encode returns the schedule as a JSON object with one action on each line.
 func (s Schedule) Encode() []byte {
 	rule, _ := json.Marshal(s.Rule) // strings and integers always marshal
+	version := plainVersion
+	if !s.Drift.IsZero() {
+		version = driftVersion
+	}
 	text := fmt.Appendf(nil, `{"version":%d,"seed":%d,"nodes":%d,"disks":%t,"rule":%s,`,
-		scheduleVersion, s.Seed, s.Nodes, s.Disks, rule)
+		version, s.Seed, s.Nodes, s.Disks, rule)
+	if !s.Drift.IsZero() {
+		percent, _ := json.Marshal(s.Drift.Percent)
+		text = fmt.Appendf(text, `"drift":%s,`, percent)
+	}
+	if s.Drift.Until != 0 {
+		text = fmt.Appendf(text, `"drift_until":%d,`, s.Drift.Until)
+	}
 	if s.Checksum != "" {
 		checksum, _ := json.Marshal(s.Checksum)
 		text = fmt.Appendf(text, `"checksum":%s,`, checksum)
@@ -102,6 +115,9 @@ func ParseSchedule(text []byte) (Schedule, error) {
 
 		Calm     *Calm  `json:"calm"`
 		Checksum string `json:"checksum"`
+
+		Drift      map[string]int `json:"drift"`
+		DriftUntil int64          `json:"drift_until"`
 	}
 	switch err := decodeStrictly(text, &file); {
 	case err != nil:
@@ -113,11 +129,15 @@ func ParseSchedule(text []byte) (Schedule, error) {
 	case file.Actions == nil:
 		return Schedule{}, errors.New(`"actions" is missing`)
 	}
+	nodes, last := protocol.Names(file.Nodes), 0
+	drift, err := parseDrift(file.Drift, file.DriftUntil, nodes)
+	if err != nil {
+		return Schedule{}, err
+	}
 	s := Schedule{
-		Seed: *file.Seed, Nodes: file.Nodes, Disks: file.Disks, Rule: file.Rule,
+		Seed: *file.Seed, Nodes: file.Nodes, Disks: file.Disks, Drift: drift, Rule: file.Rule,
 		Calm: file.Calm, Checksum: file.Checksum,
 	}
-	nodes, last := protocol.Names(s.Nodes), 0
 	for i, line := range file.Actions {
 		a, err := s.parseAction(line, last, nodes)
 		if err != nil {
@@ -145,9 +165,9 @@ func checkVersion(text []byte) error {
 	switch {
 	case err != nil || head.Version < 1:
 		return errors.New(`not a schedule: it is not a JSON object with a positive "version"`)
-	case head.Version > scheduleVersion:
-		return fmt.Errorf("the schedule has version %d, but this maelraft reads only version %d",
-			head.Version, scheduleVersion)
+	case head.Version > driftVersion:
+		return fmt.Errorf("the schedule has version %d, but this maelraft reads only up to version %d",
+			head.Version, driftVersion)
 	}
 	return nil
 }
@@ -180,7 +200,10 @@ func (s Schedule) parseAction(line []byte, lastID int, nodes []string) (Action, 
 	if a.Do == Restart && !s.Disks {
 		return Action{}, errors.New(`a restart needs "disks":true`)
 	}
-	return a, a.validate(lastID, nodes)
+	if err := a.validate(lastID, nodes); err != nil {
+		return Action{}, err
+	}
+	return a, s.Drift.validateTime(a.At, nodes)
 }
 
 // validate checks an action that follows the one with lastID.

@@ -72,7 +72,7 @@ func TestInvalidSchedules(t *testing.T) {
 		{storedV1, "[]", "not a schedule"},
 		{`"id":3,`, `"id":3,,`, "line 4"},
 		{"]}", "]} more", "line 8"},
-		{`"version":1`, `"version":2,"new":1`, "has version 2"},
+		{`"version":1`, `"version":3,"new":1`, "has version 3"},
 		{`"seed":7,`, "", `"seed" is missing`},
 		{`"seed":7`, `"seed":-7`, `"seed" must not be number -7`},
 		{`"nodes":2`, `"nodes":99`, `"nodes" must be 1 to 25`},
@@ -96,6 +96,7 @@ func TestInvalidSchedules(t *testing.T) {
 func FuzzParseSchedule(f *testing.F) {
 	f.Add([]byte(storedV1))
 	f.Add([]byte(storedWithCalm))
+	f.Add([]byte(storedWithDrift))
 	f.Fuzz(func(t *testing.T, text []byte) {
 		s, err := ParseSchedule(text)
 		if err != nil {

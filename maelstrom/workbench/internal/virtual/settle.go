@@ -76,6 +76,9 @@ func (c *Cluster) Settle(calm Calm) error {
 		return err
 	}
 	c.calm = &calmRun{plan: calm, from: len(c.actions)}
+	// Raft needs timing for progress (§5.6): a correct follower whose clock is fast enough times
+	// out between two heartbeats. So the drift ends with the other faults.
+	c.drift = c.drift.endedAt(c.now)
 	s := &settler{
 		view: newView(c), Calm: calm, from: len(c.actions), seen: len(c.messages),
 		client: calmClient{todo: calm.Requests}, heardAt: map[string]int64{},
@@ -201,7 +204,7 @@ func (s *settler) next(leader *tenure) Action {
 // Otherwise they would depose nearly every leader, and with it the state in which it is stuck.
 func (s *settler) nextTimer() (node string, at int64) {
 	if r := s.current(s.Running, -1); r != nil && r.lastSentAt <= s.from {
-		if due, ok := s.cluster.timers[r.leader]; ok && due <= s.graceUntil {
+		if due, ok := s.cluster.Timer(r.leader); ok && due <= s.graceUntil {
 			return r.leader, due
 		}
 	}
@@ -238,7 +241,8 @@ func (s *settler) observe(a Action) {
 // its wake or, if it polls its clock, by the silence before its campaign.
 func (s *settler) adaptTimeout(a Action, campaigns bool) {
 	now := s.cluster.now
-	shown := s.cluster.timers[a.Node] - now
+	due, _ := s.cluster.Timer(a.Node)
+	shown := due - now
 	if campaigns {
 		shown = max(shown, now-s.heardAt[a.Node])
 	}

@@ -63,7 +63,7 @@ func (c *Cluster) silentTimeout() (longest int64, err error) {
 func (c *Cluster) earliest(nodes []string) (first string, at int64) {
 	at = never
 	for _, node := range nodes {
-		if t, ok := c.timers[node]; ok && t < at {
+		if t, ok := c.Timer(node); ok && t < at {
 			first, at = node, t
 		}
 	}
