@@ -63,6 +63,9 @@ func (c *Cluster) Timer(node string) (at int64, ok bool) {
 	return c.drift.reaches(node, local), ok
 }
 
+// advance moves the cluster's clock to a time, unless that has passed.
+func (c *Cluster) advance(to int64) { c.now = max(c.now, c.drift.rounded(to)) }
+
 // localNow returns the time on a node's own clock.
 func (c *Cluster) localNow(node string) int64 { return c.drift.Local(node, c.now) }
 
@@ -119,7 +122,8 @@ func (c *Cluster) Do(a Action) (bool, error) {
 		c.skipped++
 		return false, nil
 	}
-	c.actions, c.now = append(c.actions, a), max(c.now, a.At)
+	c.actions = append(c.actions, a)
+	c.advance(a.At)
 	c.ids[a.ID], c.highest = true, max(c.highest, a.ID)
 	timer, hasTimer := c.Timer(a.Node)
 	c.wasDue = append(c.wasDue, hasTimer && timer <= c.now)

@@ -1,6 +1,7 @@
 package virtual
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -48,6 +49,20 @@ func (d Drift) endedAt(now int64) Drift {
 		d.Until = now
 	}
 	return d
+}
+
+// driftStep is in microseconds. Any whole percentage of it is a whole number.
+const driftStep = 100
+
+// rounded returns the first time from at on that the cluster's clock may show. During a drift, that
+// clock moves by whole steps. Otherwise a fast clock would have to be rounded, and could gain more
+// than its percentage between two inputs, which breaks a lease that allows for exactly that.
+func (d Drift) rounded(at int64) int64 {
+	end := cmp.Or(d.Until, maxTime)
+	if d.IsZero() || at >= end {
+		return at
+	}
+	return min((at+driftStep-1)/driftStep*driftStep, end)
 }
 
 // Local returns what a node's clock shows at a time of the cluster's clock. A fast clock gains no

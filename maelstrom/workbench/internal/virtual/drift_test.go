@@ -46,7 +46,7 @@ func TestDriftFormat(t *testing.T) {
 	}
 }
 
-func TestDriftingClockIsMonotonicAndPunctual(t *testing.T) {
+func TestFastClockIsMonotonicPunctualAndWithinItsDrift(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 1))
 	draw := func() int64 { // of any magnitude, and often near an end of the range
 		at := random.Int64N(1 + maxTime>>random.IntN(54))
@@ -67,6 +67,11 @@ func TestDriftingClockIsMonotonicAndPunctual(t *testing.T) {
 		if d.endedAt(now).Local("n0", now) != d.Local("n0", now) {
 			t.Fatalf("%+v: the clock jumps if the drift ends at %d", d, now)
 		}
+		from, to := d.rounded(min(now, wake)), d.rounded(max(now, wake))
+		gain := d.Local("n0", to) - d.Local("n0", from) - (to - from)
+		if from < min(now, wake) || 100*gain > (to-from)*int64(d.Percent["n0"]) {
+			t.Fatalf("%+v: the clock gains %d from %d to %d", d, gain, from, to)
+		}
 		at := d.reaches("n0", wake)
 		isLate := at > 0 && d.Local("n0", at-1) >= wake
 		if d.Local("n0", at) < wake || isLate {
@@ -79,7 +84,7 @@ func TestDriftingClockIsMonotonicAndPunctual(t *testing.T) {
 func TestFastClockOutlastsARestart(t *testing.T) {
 	t.Parallel()
 	s := scheduleOf(2, do(Wake, "n0"), do(Restart, "n0"), do(Wake, "n0"), do(Wake, "n1"),
-		do(Read, "n0"), Action{Do: Read, Node: "n0", At: 1.5e6}, do(Wake, "n0"))
+		do(Read, "n0"), Action{Do: Read, Node: "n0", At: 1.5e6 - 1}, do(Wake, "n0"))
 	s.Drift.Percent = map[string]int{"n0": 100}
 	c := play(t, newDriver(t, fake("")), s, Exact)
 	if want := []int64{0.5e6, 0.5e6, 1e6, 1e6, 1e6, 1.5e6, 2e6}; !slices.Equal(c.Times(), want) {
