@@ -20,8 +20,8 @@ func TestLeaseReadsHoldUpToTheirBoundOfDrift(t *testing.T) {
 	bound := fmt.Sprintf("%.0f%%", 100*(raft.MaxDrift-1))
 	passVirtual(t, "search", search(bound)...).expect(t, "clock drift above "+bound)
 
-	cmd := maelraft(append([]string{"search", "--json", "--store", t.TempDir()}, search("100%")...)...)
-	output, _ := cmd.CombinedOutput() // the exit code is in the document
+	args := append([]string{"search", "--json", "--store", t.TempDir()}, search("100%")...)
+	output, _ := maelraft(args...).CombinedOutput() // the exit code is in the document
 	for _, want := range []string{
 		`"exit_code": 1`, `"clock_drift_percent": 100`, `"drift": {`,
 		"Broken: not-linearizable", "100% fast:",

@@ -23,7 +23,8 @@ func onLeaseRaft(t *testing.T, ratio string) []string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	file = python.Edit(t, file, "sent_at + ELECTION_TIMEOUT / 2", "sent_at + ELECTION_TIMEOUT / "+ratio)
+	const end = "sent_at + ELECTION_TIMEOUT / "
+	file = python.Edit(t, file, end+"2", end+ratio)
 	return []string{"--bin", python.Require(t), "--", "-S", file}
 }
 

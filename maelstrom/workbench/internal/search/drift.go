@@ -60,7 +60,7 @@ func (f *Finding) hasIncidentalDrift() bool {
 	return !f.Schedule.Drift.IsZero() && !f.Violation.IsAnomaly()
 }
 
-// simplifyDrift removes the drift that the finding does not need, and reports whether there was any.
+// simplifyDrift removes the drift that the finding does not need, and reports whether it did.
 func (s *shrinker) simplifyDrift() (isSimpler bool) {
 	if s.best.Drift.IsZero() {
 		return false
@@ -80,8 +80,8 @@ func (s *shrinker) simplifyDrift() (isSimpler bool) {
 }
 
 // adoptDrift replaces the drift of the best schedule, unless the finding is then lost. A timer of a
-// fast node may only happen to be due in an action. So a second trial waits before each action until
-// the node's clock shows what it showed before.
+// fast node may only happen to be due in an action. So a second trial waits before each action
+// until the node's clock shows what it showed before.
 func (s *shrinker) adoptDrift(simpler virtual.Drift) bool {
 	before, timed := s.best.Drift, slices.Clone(s.best.Actions)
 	for i, a := range timed {

@@ -120,7 +120,9 @@ func (s *scheduler) wake(node string) {
 
 // firstToWake returns the node with the earliest timer.
 func (s *scheduler) firstToWake(nodes []string) string {
-	return slices.MinFunc(nodes, func(a, b string) int { return cmp.Compare(s.timer(a), s.timer(b)) })
+	return slices.MinFunc(nodes, func(a, b string) int {
+		return cmp.Compare(s.timer(a), s.timer(b))
+	})
 }
 
 const never = math.MaxInt64

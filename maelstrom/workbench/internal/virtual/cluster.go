@@ -64,7 +64,9 @@ func (c *Cluster) Timer(node string) (at int64, ok bool) {
 }
 
 // advance moves the cluster's clock to a time, unless that has passed.
-func (c *Cluster) advance(to int64) { c.now = max(c.now, c.drift.rounded(to)) }
+func (c *Cluster) advance(to int64) {
+	c.now = max(c.now, c.drift.rounded(to))
+}
 
 // localNow returns the time on a node's own clock.
 func (c *Cluster) localNow(node string) int64 { return c.drift.Local(node, c.now) }

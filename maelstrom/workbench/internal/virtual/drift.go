@@ -91,7 +91,8 @@ func (d Drift) reaches(node string, local int64) int64 {
 // parseDrift validates the fields of a stored schedule. It omits the nodes that have no drift.
 func parseDrift(percent map[string]int, until int64, nodes []string) (Drift, error) {
 	if until < 0 || until > maxTime {
-		return Drift{}, fmt.Errorf(`"drift_until" must be microseconds from 0 to 2^53, got %d`, until)
+		return Drift{}, fmt.Errorf(`"drift_until" must be microseconds from 0 to 2^53, got %d`,
+			until)
 	}
 	for _, node := range slices.Sorted(maps.Keys(percent)) {
 		switch p := percent[node]; {

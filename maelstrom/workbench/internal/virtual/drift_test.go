@@ -91,3 +91,23 @@ func TestFastClockOutlastsARestart(t *testing.T) {
 		t.Errorf("got the times %v", c.Times())
 	}
 }
+
+func TestCalmPhaseHasNoDrift(t *testing.T) {
+	t.Parallel()
+	s := scheduleOf(1, do(Wake, "n0"))
+	s.Drift.Percent = map[string]int{"n0": 100}
+	s.Calm = &Calm{Running: []string{"n0"}, Timeout: 1e6, Hasty: true}
+	c := play(t, newDriver(t, fake("")), s, Exact)
+	var timers []int64
+	for i, a := range c.Actions() {
+		if a.Do == Wake {
+			timers = append(timers, c.Times()[i])
+		}
+	}
+	if len(timers) < 3 || !slices.Equal(timers[:3], []int64{0.5e6, 1.5e6, 2.5e6}) {
+		t.Errorf("the timers fired at %v", timers)
+	}
+	if got := c.Schedule().Drift; !reflect.DeepEqual(got, s.Drift) {
+		t.Errorf("the schedule has the drift %+v", got)
+	}
+}

@@ -166,7 +166,7 @@ func checkVersion(text []byte) error {
 	case err != nil || head.Version < 1:
 		return errors.New(`not a schedule: it is not a JSON object with a positive "version"`)
 	case head.Version > driftVersion:
-		return fmt.Errorf("the schedule has version %d, but this maelraft reads only up to version %d",
+		return fmt.Errorf("the schedule has version %d, but this maelraft reads up to version %d",
 			head.Version, driftVersion)
 	}
 	return nil
