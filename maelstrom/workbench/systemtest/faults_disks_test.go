@@ -156,6 +156,15 @@ func TestFaultsOfDisks(t *testing.T) {
 	}
 }
 
+func TestSomeFaultsOfDisksNeedAPlan(t *testing.T) {
+	o := toyOptions(t, 1)
+	for _, o.Nemesis = range []string{"wipe", "kill,slow-disk"} {
+		if err := o.Validate(); err == nil || !strings.Contains(err.Error(), "--nemesis-plan") {
+			t.Errorf("%s: got %v", o.Nemesis, err)
+		}
+	}
+}
+
 func TestFaultsOfDisksAreRefusedEarly(t *testing.T) {
 	for _, fault := range []string{"power-cut n0", "wipe n0", "slow-disk n0 1s"} {
 		o := journalOptions(t, "syncs", "1s end "+fault)

@@ -14,6 +14,7 @@ import (
 	"maelraft/maelstrom/workbench/checker/isolation"
 	"maelraft/maelstrom/workbench/faults"
 	"maelraft/maelstrom/workbench/internal/course"
+	"maelraft/maelstrom/workbench/internal/faultplan"
 	"maelraft/maelstrom/workbench/internal/raftmsg"
 	"maelraft/maelstrom/workbench/members"
 	"maelraft/maelstrom/workbench/network"
@@ -101,6 +102,8 @@ func (o Request) validateNemesis() error {
 	named := o.drawnFaults()
 	for i, fault := range named {
 		switch {
+		case fault == faultplan.Wipe, fault == faultplan.SlowDisk:
+			return fmt.Errorf("--nemesis: %s exists only in a plan; use --nemesis-plan", fault)
 		case !slices.Contains(faults.Names, fault):
 			return fmt.Errorf("--nemesis must be none or a list of %s, not %q%s",
 				strings.Join(faults.Names, ", "), o.Nemesis,
