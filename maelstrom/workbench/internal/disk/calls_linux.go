@@ -19,11 +19,11 @@ type systemCall struct {
 }
 
 // recorder enters a call in the ledger, before the kernel executes it.
-type recorder func(l *ledger, t thread, args [6]uint64) error
+type recorder func(*ledger, *report) error
 
 const writable = unix.O_WRONLY | unix.O_RDWR | unix.O_CREAT
 
-// systemCalls has the calls that can make data durable, and those that say which file is which.
+// systemCalls has the calls that can make data durable, and those that open a file to write.
 // sync_file_range and O_DIRECT are not among them, because they leave data in the drive's cache.
 var systemCalls = map[string]systemCall{
 	"fsync":     {syncs: true, record: syncFile},
@@ -37,24 +37,18 @@ var systemCalls = map[string]systemCall{
 
 	// Most programs then use the calls above. Node.js asks for a ring even if it needs none.
 	"io_uring_setup": {hidesSyncs: true},
-	"io_submit":      {record: doubtAll("the node uses Linux's asynchronous I/O")},
+	"io_submit":      {record: unknownEffect("the node uses Linux's asynchronous I/O")},
 
 	"open":    {record: open, flagsArg: 1, flags: writable},
 	"creat":   {record: creat},
 	"openat":  {record: openat, flagsArg: 2, flags: writable},
 	"openat2": {record: openat2},
-
-	"rename":    {record: changeName},
-	"renameat":  {record: changeName},
-	"renameat2": {record: changeName},
-	"link":      {record: changeName},
-	"linkat":    {record: changeName},
-	"unlink":    {record: changeName},
-	"unlinkat":  {record: changeName},
 }
 
 // foreignCall stands for any call whose numbering the bench does not know.
-var foreignCall = systemCall{record: doubtAll("the node is a program for another architecture")}
+var foreignCall = systemCall{
+	record: unknownEffect("the node is a program for another architecture"),
+}
 
 // reportedCalls returns the calls that a disk needs to see.
 func (d *Disk) reportedCalls() map[string]systemCall {
@@ -65,73 +59,65 @@ func (d *Disk) reportedCalls() map[string]systemCall {
 	return calls
 }
 
-func syncFile(l *ledger, t thread, args [6]uint64) error {
-	id, err := t.file(args[0])
+func syncFile(l *ledger, r *report) error {
+	id, err := r.thread.file(r.args[0])
 	l.sync(id)
 	return err
 }
 
-func syncAll(l *ledger, _ thread, _ [6]uint64) error {
+func syncAll(l *ledger, _ *report) error {
 	l.syncAll()
 	return nil
 }
 
-func syncMapping(l *ledger, t thread, args [6]uint64) error {
-	inodes, err := t.mappedInodes(args[0], args[1])
+func syncMapping(l *ledger, r *report) error {
+	inodes, err := r.thread.mappedInodes(r.args[0], r.args[1])
 	l.syncInodes(inodes)
 	return err
 }
 
-func writeThrough(l *ledger, t thread, args [6]uint64) error {
-	id, err := t.file(args[0])
+func writeThrough(l *ledger, r *report) error {
+	id, err := r.thread.file(r.args[0])
 	l.doubt(id, "the node writes it with RWF_SYNC or RWF_DSYNC")
 	return err
 }
 
-func doubtAll(why string) recorder {
-	return func(l *ledger, _ thread, _ [6]uint64) error {
-		l.doubtAll(why)
+func unknownEffect(why string) recorder {
+	return func(l *ledger, _ *report) error {
+		l.doubtEveryFile(why)
 		return nil
 	}
 }
 
-func changeName(l *ledger, _ thread, _ [6]uint64) error {
-	l.beforeNameChange()
-	return nil
+func open(l *ledger, r *report) error {
+	return openPath(l, r, unix.AT_FDCWD, r.args[0], opening{flags: r.args[1], mode: r.args[2]})
 }
 
-func open(l *ledger, t thread, args [6]uint64) error {
-	return openPath(l, t, unix.AT_FDCWD, args[0], args[1])
+func creat(l *ledger, r *report) error {
+	const flags = unix.O_CREAT | unix.O_WRONLY | unix.O_TRUNC
+	return openPath(l, r, unix.AT_FDCWD, r.args[0], opening{flags: flags, mode: r.args[1]})
 }
 
-func creat(l *ledger, t thread, args [6]uint64) error {
-	return openPath(l, t, unix.AT_FDCWD, args[0], unix.O_CREAT|unix.O_WRONLY)
+func openat(l *ledger, r *report) error {
+	return openPath(l, r, int32(r.args[0]), r.args[1], opening{flags: r.args[2], mode: r.args[3]})
 }
 
-func openat(l *ledger, t thread, args [6]uint64) error {
-	return openPath(l, t, int32(args[0]), args[1], args[2])
-}
-
-func openat2(l *ledger, t thread, args [6]uint64) error {
-	how := make([]byte, 8) // the flags, which come first in struct open_how
-	if _, err := t.read(how, args[2]); err != nil {
+func openat2(l *ledger, r *report) error {
+	how := make([]byte, 16) // the flags and the mode, which come first in struct open_how
+	if _, err := r.thread.read(how, r.args[2]); err != nil {
 		return err
 	}
-	if flags := binary.NativeEndian.Uint64(how); flags&writable != 0 {
-		return openPath(l, t, int32(args[0]), args[1], flags)
+	o := opening{flags: binary.NativeEndian.Uint64(how), mode: binary.NativeEndian.Uint64(how[8:])}
+	if o.flags&writable == 0 {
+		return nil
 	}
-	return nil
+	return openPath(l, r, int32(r.args[0]), r.args[1], o)
 }
 
-func openPath(l *ledger, t thread, dir int32, address, flags uint64) error {
-	path, err := t.path(dir, address)
-	if err != nil {
-		return err
+// openPath completes an opening with the path at an address, and enters it.
+func openPath(l *ledger, r *report, dir int32, address uint64, o opening) (err error) {
+	if o.path, err = r.thread.path(dir, address); err == nil {
+		l.open(r, o)
 	}
-	doubt := ""
-	if flags&unix.O_DSYNC != 0 { // O_SYNC includes that bit
-		doubt = "the node has opened it with O_SYNC or O_DSYNC"
-	}
-	l.open(path, flags&unix.O_CREAT != 0, doubt)
-	return nil
+	return err
 }

@@ -40,7 +40,6 @@ type reset struct {
 }
 
 func (l *ledger) cut() (outcome Outcome, err error) {
-	l.beforeNameChange()
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	defer l.begin()
@@ -56,16 +55,14 @@ func (l *ledger) cut() (outcome Outcome, err error) {
 		if err := r.restore(); err != nil {
 			return outcome, fmt.Errorf("cannot set %s back: %w", r.Loss.File, err)
 		}
-		if r.Bytes > 0 {
-			outcome.Lost = append(outcome.Lost, r.Loss)
-		}
+		outcome.Lost = append(outcome.Lost, r.Loss)
 	}
 	return outcome, nil
 }
 
 // survey finds the files to set back, and those that are in doubt. It changes none.
 func (l *ledger) survey() (resets []reset, kept []Doubt, err error) {
-	room := int64(MaxBytes)
+	remaining := int64(MaxBytes)
 	var present image
 	l.eachFile(func(name string, info fs.FileInfo) {
 		f := l.files[idOf(info)]
@@ -73,16 +70,16 @@ func (l *ledger) survey() (resets []reset, kept []Doubt, err error) {
 		if err != nil || (f == nil && (isUnchanged || info.Size() == 0)) {
 			return
 		}
-		if why := cmp.Or(l.blind, doubtAbout(f)); why != "" {
+		if why := cmp.Or(l.doubtAboutAll, doubtAbout(f)); why != "" {
 			kept = append(kept, Doubt{File: name, Why: why})
 			return
 		}
-		if err = present.update(f.File, room); err != nil {
+		if err = present.update(f.File, remaining); err != nil {
 			return
 		}
-		room -= present.bytes
-		lost := difference(&present, &f.durable)
-		if lost > 0 || present.size != f.durable.size {
+		remaining -= present.bytes
+		resized := max(present.size-f.durable.size, f.durable.size-present.size)
+		if lost := cmp.Or(difference(&present, &f.durable), resized); lost > 0 {
 			resets = append(resets, reset{f, Loss{File: name, Bytes: lost}, info.Mode()})
 		}
 	})

@@ -28,7 +28,7 @@ type Disk struct {
 
 	mu      sync.Mutex
 	delay   time.Duration
-	hurry   chan struct{} // closed while no sync may wait
+	changed chan struct{} // closed and replaced by Slow
 	watched Watched
 }
 
@@ -72,7 +72,7 @@ func New(dir string, canCut bool) (*Disk, error) {
 	if dir, err = filepath.EvalSymlinks(dir); err != nil { // the kernel reports real paths
 		return nil, err
 	}
-	d := &Disk{dir: dir, hurry: make(chan struct{})}
+	d := &Disk{dir: dir, changed: make(chan struct{})}
 	if canCut {
 		d.ledger = newLedger(dir)
 	}
@@ -111,28 +111,13 @@ func (d *Disk) Close() {
 	}
 }
 
-// Slow makes each later sync take longer by a delay, which may be 0.
+// Slow makes each sync take longer by a delay, which may be 0. It applies to waiting syncs too.
 func (d *Disk) Slow(delay time.Duration) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.delay = delay
-}
-
-// Hurry ends the delays of all syncs until resume is called. A process cannot stop while it waits
-// for a sync, so a pause needs this.
-func (d *Disk) Hurry() (resume func()) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	select {
-	case <-d.hurry:
-	default:
-		close(d.hurry)
-	}
-	return func() {
-		d.mu.Lock()
-		defer d.mu.Unlock()
-		d.hurry = make(chan struct{})
-	}
+	close(d.changed)
+	d.changed = make(chan struct{})
 }
 
 // Watched returns what the bench has seen so far.

@@ -85,6 +85,10 @@ func TestChildrenOfAWrapperScript(t *testing.T) {
 	const synced = "printf a | dd of=log conv=fsync; "
 	for _, c := range []struct{ script, contents, doubt string }{
 		{"printf a >log", "", ""},
+		{"set -C; printf a >log; ! printf b >log", "", ""},
+		{"umask 0; printf a >log; test $(stat -c %a log) = 666", "", ""},
+		{"umask 277; printf a >log; test $(stat -c %a log) = 400", "", ""},
+		{"printf a >log; ! printf b >absent/log", "", ""},
 		{synced + "printf b >>log", "a", ""},
 		{synced + "printf b >log", "a", ""},
 		{synced + "printf b >>log; chmod 444 log", "a", ""},
@@ -163,6 +167,34 @@ func TestUnusualCalls(t *testing.T) {
 			writeLog(t, d, c.finish)
 			wantLog(t, d, c.contents, c.doubt)
 		})
+	}
+}
+
+// The bench creates the file, and the node must not notice that.
+func TestNewFileHasTheFlagsOfItsCall(t *testing.T) {
+	d := newDisk(t)
+	for i, flags := range []int{unix.O_WRONLY, unix.O_RDWR | unix.O_APPEND | unix.O_CLOEXEC} {
+		var got [2]string
+		for j, dir := range []string{d.dir, t.TempDir()} {
+			asNode(t, d, func() error {
+				fd, err := unix.Open(fmt.Sprint(dir, "/", i), flags|unix.O_CREAT|unix.O_EXCL, 0o600)
+				status, _ := unix.FcntlInt(uintptr(fd), unix.F_GETFL, 0)
+				closes, _ := unix.FcntlInt(uintptr(fd), unix.F_GETFD, 0)
+				got[j] = fmt.Sprint(status, closes)
+				return errors.Join(err, unix.Close(fd))
+			})
+		}
+		if got[0] != got[1] {
+			t.Errorf("got %s, want %s", got[0], got[1])
+		}
+	}
+}
+
+func TestChangeOfSizeIsALoss(t *testing.T) {
+	d := newDisk(t)
+	runScript(t, d, "truncate -s 4096 log")
+	if got := mustCut(t, d); !reflect.DeepEqual(got, Outcome{Lost: []Loss{{"log", 4096}}}) {
+		t.Errorf("got %+v", got)
 	}
 }
 
@@ -308,7 +340,7 @@ func isBefore(major, minor int) bool {
 
 func TestSlowSyncEndsEarly(t *testing.T) {
 	t.Parallel()
-	for ending, contents := range map[string]string{"kill": "", "pause": "a"} {
+	for ending, contents := range map[string]string{"kill": "", "recovery": "a"} {
 		d := newDisk(t)
 		d.Slow(time.Hour)
 		node := exec.Command("dd", "of="+filepath.Join(d.dir, "log"), "conv=fsync")
@@ -321,7 +353,7 @@ func TestSlowSyncEndsEarly(t *testing.T) {
 		if ending == "kill" {
 			_ = node.Process.Kill()
 		} else {
-			d.Hurry()()
+			d.Slow(0)
 		}
 		_ = node.Wait()
 		stop()

@@ -3,6 +3,7 @@ package disk
 import (
 	"errors"
 	"fmt"
+	"os"
 	"runtime"
 	"unsafe"
 
@@ -63,7 +64,8 @@ func install(filter []bpf.RawInstruction) (listener int, err error) {
 			unix.SECCOMP_FILTER_FLAG_NEW_LISTENER|flags, uintptr(unsafe.Pointer(&program)))
 		return fd, errno
 	}
-	// No signal interrupts a real sync. Linux has had the flag for that since 5.19.
+	// No signal interrupts a real sync. With this flag of Linux 5.19, none does so once the bench
+	// has received the report.
 	fd, errno := load(unix.SECCOMP_FILTER_FLAG_WAIT_KILLABLE_RECV)
 	if errno == unix.EINVAL {
 		fd, errno = load(0)
@@ -80,7 +82,7 @@ func explainRefusal(err error) error {
 	case errors.Is(err, unix.EBUSY):
 		cause = "a container or WSL already uses that call for itself"
 	case errors.Is(err, unix.EINVAL), errors.Is(err, unix.ENOSYS):
-		cause = "that needs Linux 5.5 or later, and a container may forbid it"
+		cause = "that needs Linux 5.9 or later, and a container may forbid it"
 	}
 	return fmt.Errorf("this system does not report a program's syncs (seccomp: %w); %s", err, cause)
 }
@@ -97,7 +99,7 @@ func nativeArchitecture() (*arch.Info, error) {
 // notification is struct seccomp_notif.
 type notification struct {
 	id           uint64
-	thread       uint32
+	thread       thread
 	_            uint32
 	number       int32
 	architecture uint32
@@ -108,19 +110,21 @@ type notification struct {
 // response is struct seccomp_notif_resp.
 type response struct {
 	id    uint64
-	_     int64
+	value int64
 	errno int32 // negated
 	flags uint32
 }
 
 // receive returns the next report. It fails if a signal has interrupted the call meanwhile.
 func receive(listener int) (n notification, err error) {
-	return n, ioctl(listener, unix.SECCOMP_IOCTL_NOTIF_RECV, unsafe.Pointer(&n))
+	_, err = ioctl(listener, unix.SECCOMP_IOCTL_NOTIF_RECV, unsafe.Pointer(&n))
+	return n, err
 }
 
 // isWaiting reports whether the thread of a report still waits for the response.
 func isWaiting(listener int, id uint64) bool {
-	return ioctl(listener, unix.SECCOMP_IOCTL_NOTIF_ID_VALID, unsafe.Pointer(&id)) == nil
+	_, err := ioctl(listener, unix.SECCOMP_IOCTL_NOTIF_ID_VALID, unsafe.Pointer(&id))
+	return err == nil
 }
 
 // respond makes a reported call fail with an error, or lets it proceed if that is 0.
@@ -129,17 +133,31 @@ func respond(listener int, id uint64, errno unix.Errno) error {
 	if errno == 0 {
 		r.flags = unix.SECCOMP_USER_NOTIF_FLAG_CONTINUE
 	}
-	return ioctl(listener, unix.SECCOMP_IOCTL_NOTIF_SEND, unsafe.Pointer(&r))
+	return send(listener, r)
 }
 
-func ioctl(fd int, request uintptr, arg unsafe.Pointer) error {
+func send(listener int, r response) error {
+	_, err := ioctl(listener, unix.SECCOMP_IOCTL_NOTIF_SEND, unsafe.Pointer(&r))
+	return err
+}
+
+// addDescriptor opens a file in the thread of a report, and returns its descriptor there.
+func addDescriptor(listener int, id uint64, f *os.File, flags uint32) (int, error) {
+	request := struct { // seccomp_notif_addfd
+		id                  uint64
+		_, source, _, flags uint32
+	}{id: id, source: uint32(f.Fd()), flags: flags}
+	return ioctl(listener, unix.SECCOMP_IOCTL_NOTIF_ADDFD, unsafe.Pointer(&request))
+}
+
+func ioctl(fd int, request uintptr, arg unsafe.Pointer) (int, error) {
 	for {
-		switch _, _, errno := unix.Syscall(unix.SYS_IOCTL, uintptr(fd), request, uintptr(arg)); errno {
-		case 0:
-			return nil
-		case unix.EINTR:
-		default:
-			return errno
+		result, _, errno := unix.Syscall(unix.SYS_IOCTL, uintptr(fd), request, uintptr(arg))
+		if errno == 0 {
+			return int(result), nil
+		}
+		if errno != unix.EINTR {
+			return 0, errno
 		}
 	}
 }

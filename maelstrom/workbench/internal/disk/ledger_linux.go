@@ -22,15 +22,12 @@ type ledger struct {
 
 	mu    sync.Mutex
 	files map[fileID]*file
-	// creating has the paths of files that did not exist yet when the node opened them, with the
-	// doubt about each.
-	creating map[string]string
 	// untouched has the files that the directory had when the ledger began.
-	untouched map[fileID]version
-	bytes     int64  // in all images
-	sweepAt   int    // the number of files at which to look for deleted ones
-	blind     string // why the ledger may lack a sync of any file, or ""
-	err       error  // why it has given up, or nil
+	untouched     map[fileID]version
+	bytes         int64  // in all images
+	sweepAt       int    // the number of files at which to look for deleted ones
+	doubtAboutAll string // why the ledger may lack a sync of any file, or ""
+	err           error  // why it has given up, or nil
 }
 
 // fileID identifies a file for as long as it is open.
@@ -60,7 +57,7 @@ func newLedger(dir string) *ledger {
 // begin takes all that is in the directory as durable.
 func (l *ledger) begin() {
 	l.forgetAll()
-	l.blind, l.err = "", nil
+	l.doubtAboutAll, l.err = "", nil
 	l.untouched = map[fileID]version{}
 	l.eachFile(func(_ string, info fs.FileInfo) { l.untouched[idOf(info)] = versionOf(info) })
 }
@@ -75,7 +72,7 @@ func (l *ledger) forgetAll() {
 	for id := range l.files {
 		l.forget(id)
 	}
-	l.files, l.creating = map[fileID]*file{}, map[string]string{}
+	l.files = map[fileID]*file{}
 	l.bytes, l.sweepAt = 0, firstSweep
 }
 
@@ -95,62 +92,23 @@ func (l *ledger) forgetDeleted() {
 	l.sweepAt = min(max(2*len(l.files), firstSweep), MaxFiles)
 }
 
-// update makes a change to the ledger, which then has all files that the node has created. After an
-// error, the ledger holds nothing until the next power cut.
+// update makes a change to the ledger. After an error, the ledger holds nothing until the next
+// power cut.
 func (l *ledger) update(change func() error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.err != nil {
 		return
 	}
-	if l.err = l.addCreated(); l.err == nil {
-		l.err = change()
-	}
-	if l.err != nil {
+	if l.err = change(); l.err != nil {
 		l.forgetAll()
 	}
 }
 
-// addCreated adds the files that the node has created since its last reported call.
-func (l *ledger) addCreated() error {
-	for path, doubt := range l.creating {
-		if _, err := os.Stat(path); err != nil {
-			continue // the call may not have got that far
-		}
-		delete(l.creating, path)
-		if _, err := l.add(path, doubt); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// beforeNameChange adds the created files while their paths still lead to them.
-func (l *ledger) beforeNameChange() { l.update(func() error { return nil }) }
-
-// open notes that the node is about to open a path for writing.
-func (l *ledger) open(path string, creates bool, doubt string) {
-	l.update(func() error {
-		if _, err := os.Stat(path); err != nil {
-			parent, name := filepath.Split(path)
-			if parent, isInside := l.resolve(parent); creates && isInside {
-				path = filepath.Join(parent, name)
-				l.creating[path] = cmp.Or(l.creating[path], doubt)
-			}
-			return nil
-		}
-		added, err := l.add(path, doubt)
-		if added == nil {
-			return err
-		}
-		return l.copy(added)
-	})
-}
-
-// resolve returns a path without symbolic links, and whether that is in the directory.
-func (l *ledger) resolve(path string) (resolved string, isInside bool) {
+// contains reports whether a path leads into the directory.
+func (l *ledger) contains(path string) bool {
 	resolved, err := filepath.EvalSymlinks(path)
-	return resolved, err == nil && strings.HasPrefix(resolved+"/", l.dir+"/")
+	return err == nil && strings.HasPrefix(resolved+"/", l.dir+"/")
 }
 
 // add enters the file at a path, with no durable data. It returns nil if the ledger has the file
@@ -164,7 +122,7 @@ func (l *ledger) add(path, doubt string) (*file, error) {
 		known.doubt = cmp.Or(known.doubt, doubt)
 		return nil, nil
 	}
-	if _, isInside := l.resolve(path); !isInside {
+	if !l.contains(path) {
 		return nil, nil
 	}
 	if len(l.files) >= l.sweepAt {
@@ -253,9 +211,9 @@ func (l *ledger) doubt(id fileID, why string) {
 	})
 }
 
-// doubtAll notes that the node may sync any file without a report.
-func (l *ledger) doubtAll(why string) {
+// doubtEveryFile notes that the node may sync any file without a report.
+func (l *ledger) doubtEveryFile(why string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.blind = cmp.Or(l.blind, why)
+	l.doubtAboutAll = cmp.Or(l.doubtAboutAll, why)
 }

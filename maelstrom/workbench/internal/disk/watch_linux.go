@@ -111,17 +111,28 @@ func (w *watcher) serve(woken *os.File) {
 	}
 }
 
+// report is a call that waits for its response.
+type report struct {
+	notification
+	// descriptor is the call's result, if the bench has executed it as opening describes.
+	descriptor *os.File
+	opening    opening
+}
+
 // answer lets a call proceed after its effects on the disk.
 func (w *watcher) answer(n notification) {
-	call, errno := w.callOf(n), unix.Errno(0)
+	call, r, errno := w.callOf(n), &report{notification: n}, unix.Errno(0)
 	switch {
 	case call.hidesSyncs:
 		errno = unix.ENOSYS
-		w.disk.noteRing()
+		w.disk.note(func(seen *Watched) { seen.RefusedRing = true })
 	case call.syncs && !w.waitForDisk():
 		return
 	case w.disk.ledger != nil && call.record != nil:
-		w.record(call, n)
+		w.record(call, r)
+	}
+	if r.descriptor != nil && r.handOver(w.listener) == nil {
+		return
 	}
 	err := respond(w.listener, n.id, errno)
 	if err != nil && !errors.Is(err, unix.ENOENT) { // which means that the thread is gone
@@ -143,36 +154,41 @@ func (w *watcher) callOf(n notification) systemCall {
 }
 
 // record enters a call in the ledger. If it cannot, the ledger may lack a sync.
-func (w *watcher) record(call systemCall, n notification) {
-	err := call.record(w.disk.ledger, thread(n.thread), n.args)
-	if err != nil && isWaiting(w.listener, n.id) { // a killed thread has synced nothing
-		w.disk.ledger.doubtAll("the bench may not inspect the node's process")
+func (w *watcher) record(call systemCall, r *report) {
+	err := call.record(w.disk.ledger, r)
+	if err != nil && isWaiting(w.listener, r.id) { // a killed thread has synced nothing
+		w.disk.ledger.doubtEveryFile("the bench may not inspect the node's process")
 	}
 }
 
 // waitForDisk delays a sync on a slow disk. It returns false if the node has been killed meanwhile.
 func (w *watcher) waitForDisk() bool {
-	d := w.disk
-	d.mu.Lock()
-	delay, hurry := d.delay, d.hurry
+	began := time.Now()
+	delay, changed := w.disk.presentDelay()
 	if delay > 0 {
-		d.watched.Delayed++
+		w.disk.note(func(seen *Watched) { seen.Delayed++ })
 	}
-	d.mu.Unlock()
-	if delay == 0 {
-		return true
-	}
-	select {
-	case <-time.After(delay):
-	case <-hurry:
-	case <-w.stopped:
-		return false
+	for time.Since(began) < delay {
+		select {
+		case <-time.After(delay - time.Since(began)):
+		case <-changed:
+			delay, changed = w.disk.presentDelay()
+		case <-w.stopped:
+			return false
+		}
 	}
 	return true
 }
 
-func (d *Disk) noteRing() {
+// presentDelay returns the delay of a sync, and a channel that is closed when that changes.
+func (d *Disk) presentDelay() (time.Duration, <-chan struct{}) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.watched.RefusedRing = true
+	return d.delay, d.changed
+}
+
+func (d *Disk) note(change func(*Watched)) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	change(&d.watched)
 }
