@@ -24,7 +24,7 @@ var (
 // nodes has the arguments that select each of our nodes.
 var nodes = map[string]string{"full": "", "minimal": "-- minimal"}
 
-const underCuts = "--node-count 3 --rate 50 --time-limit 15 --final-reads " +
+const underCuts = "--node-count 3 --rate 50 --time-limit 15 --final-reads --raft " +
 	"--nemesis power-cut,partition --nemesis-interval 1 "
 
 // syncsOfLogs has, for a file of each node, the sync of its log and a replacement without it.
