@@ -86,7 +86,7 @@ func (s *Storage) markUsed() error {
 		_, err = f.Write([]byte(noteText))
 		cut := f.Truncate(int64(len(noteText))) // remove the preallocated zeros
 		if _, isReal := f.(*file); isReal {
-			// The storage needs only the name, but an operator reads the text.
+			// The storage needs only the name. The text is for the operator of a real directory.
 			err = errors.Join(err, f.Sync())
 		}
 		err = errors.Join(err, cut, f.Close(), s.FS.SyncDir())

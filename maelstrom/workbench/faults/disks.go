@@ -1,6 +1,7 @@
 package faults
 
 import (
+	"math"
 	"slices"
 	"time"
 
@@ -27,16 +28,17 @@ func (n *Nemesis) damage(e *episode, id string) {
 }
 
 // slowDisks gives each disk the longest delay of the active faults. A node is spared until it has
-// answered init, because the init timeout would expire. The caller holds mu.
+// answered init, because the init timeout would expire. So is a paused one, because a process
+// cannot stop while it waits for a sync. The caller holds mu.
 func (n *Nemesis) slowDisks() {
 	if n.Disks == nil {
 		return
 	}
-	notUp := slices.Concat(n.down(), n.starting)
+	spared := slices.Concat(n.down(), n.starting, n.paused)
 	for _, id := range n.Nodes {
 		var delay time.Duration
 		for _, e := range n.active {
-			if slices.Contains(e.slowDisk, id) && !slices.Contains(notUp, id) {
+			if slices.Contains(e.slowDisk, id) && !slices.Contains(spared, id) {
 				delay = max(delay, e.delay)
 			}
 		}
@@ -47,9 +49,10 @@ func (n *Nemesis) slowDisks() {
 // slowDisksAsWeather describes the slow disks for the figures. Requests may queue up behind the
 // syncs, so even a short delay can make a correct node arbitrarily slow. The caller holds mu.
 func (n *Nemesis) slowDisksAsWeather() network.Weather {
+	const anyDelay = time.Duration(math.MaxInt64)
 	w := network.Weather{SlowBy: map[string]time.Duration{}}
 	for _, id := range n.victims(func(e *episode) []string { return e.slowDisk }) {
-		w.SlowBy[id] = faultplan.End
+		w.SlowBy[id] = anyDelay
 	}
 	return w
 }

@@ -121,6 +121,7 @@ func (n *Nemesis) pause(nodes ...string) {
 			n.paused = members.SortedSet(append(n.paused, id))
 		}
 	}
+	n.slowDisks()
 	together(nodes, func(id string) { n.Target.Pause(id, slices.Contains(n.paused, id)) })
 }
 

@@ -22,6 +22,9 @@ type Disks struct {
 	Wiped []string `json:"wiped,omitempty"`
 	// DelayedSyncs counts the syncs on slow disks.
 	DelayedSyncs int `json:"delayed_syncs,omitempty"`
+	// HasLost says for each node and each of its power cuts whether that has lost data. A sum of
+	// tests lacks it.
+	HasLost map[string][]bool `json:"-"`
 }
 
 // plus returns the sum of two tests, and changes neither.
@@ -37,6 +40,14 @@ func (d Disks) plus(other Disks) Disks {
 		}
 	}
 	return sum
+}
+
+// AddCut counts a power cut of a node.
+func (d *Disks) AddCut(node string, hasLost bool) {
+	if d.HasLost == nil {
+		d.HasLost = map[string][]bool{}
+	}
+	d.HasLost[node] = append(d.HasLost[node], hasLost)
 }
 
 // AddLoss counts bytes that a file has lost.
@@ -74,7 +85,7 @@ func (d Disks) notes(cuts int) (notes []string) {
 		notes = append(notes, subject+" found no unsynced data in the nodes' directories.")
 	}
 	if kept := slices.Sorted(maps.Keys(d.Kept)); len(kept) > 0 {
-		notes = append(notes, fmt.Sprintf("Not checked: %s lost nothing of %s, because %s.%s",
+		notes = append(notes, fmt.Sprintf("Not checked: %s left %s unchanged, because %s.%s",
 			strings.ToLower(subject), printable.Line(kept[0]), d.Kept[kept[0]],
 			describeOthersKept(len(kept)-1)))
 	}

@@ -139,6 +139,48 @@ func TestRestartOfAReceiverNamesTheKillAndTheFlag(t *testing.T) {
 	})
 }
 
+func TestAdviceOnWipes(t *testing.T) {
+	o := Flags{NemesisPlan: writePlan(t, "1s 1.1s wipe n0"), DataFlag: "--data-dir", TimeLimit: 3}
+	testAdvice(t, "g-counter", []mistake{
+		{
+			name: "serves while empty", options: o.With(Flags{Concurrency: "10n"}),
+			node: countingAgainFromZero,
+			rule: "lostWithDisk", advice: `no fault of their storage`,
+			evidence: `the bench wiped n0`,
+		},
+	})
+}
+
+// countingAgainFromZero is a counter whose peers have a copy of its count. The mended one does not
+// add before it has that copy.
+func countingAgainFromZero(n *sketch) {
+	counts, isReady := map[string]int{}, !n.mended
+	n.every(900*time.Millisecond, func() { n.tellPeers("counts", fields{"counts": counts}) })
+	n.on["count"] = func(m letter) { counts[m.src] = max(counts[m.src], m.int("count")) }
+	n.on["counts"] = func(m letter) {
+		for node, count := range m.body.Get("counts").Map() {
+			counts[node] = max(counts[node], int(count.Int()))
+		}
+		isReady = true
+	}
+	n.on["add"] = func(m letter) {
+		if !isReady {
+			n.fail(m, 11)
+			return
+		}
+		counts[n.id] += m.int("delta")
+		n.tellPeers("count", fields{"count": counts[n.id]})
+		n.ok(m, nil)
+	}
+	n.on["read"] = func(m letter) {
+		if !isReady {
+			n.fail(m, 11)
+			return
+		}
+		n.ok(m, fields{"value": counts["n0"] + counts["n1"] + counts["n2"]})
+	}
+}
+
 // storingCopies returns a node of broadcast that keeps the messages of its clients on disk, and
 // sends each until its peers acknowledge it. It may keep theirs only in memory.
 func storingCopies(copiesToo bool) func(*sketch) {

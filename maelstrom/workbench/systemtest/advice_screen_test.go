@@ -92,6 +92,13 @@ func (m mistake) runOnScreen(t *testing.T, workload string) (Result, string) {
 	t.Chdir(t.TempDir())
 	o := m.testOptions(t, workload)
 	o.Store = options.Default().Store
+	if o.NemesisPlan != "" {
+		if err := os.WriteFile("plan.txt", []byte(readFile(t, "", o.NemesisPlan)), 0o644); err != nil {
+			t.Fatal(err)
+		}
+		o.NemesisPlan = "plan.txt"
+		o = o.ReadPlan()
+	}
 	out := &struct {
 		strings.Builder
 		printable.Screen

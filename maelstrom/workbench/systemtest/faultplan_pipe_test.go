@@ -38,7 +38,7 @@ var (
 	planLines = regexp.MustCompile(`(?m)(?:^` + planTimes + `[a-z].*\n)+`)
 	planQuote = regexp.MustCompile("[`'](" + planTimes + "[a-z][^`'\n]*)[`']")
 	// faultQuote is a fault without its times, as in the table of faults. The shell also has kill.
-	faultQuote = regexp.MustCompile("`((?:(?:partition|one-way|kill|pause|slow) [a-z]|" +
+	faultQuote = regexp.MustCompile("`((?:(?:partition|one-way|kill|pause|slow|wipe) [a-z]|" +
 		"(?:loss|duplicate|reorder) [0-9])[^`\n]*)`")
 )
 
@@ -98,7 +98,11 @@ func TestPlansOfTheManualFromAFileAndFromAPipe(t *testing.T) {
 	}
 	for _, plan := range plans {
 		lines, _ := faultplan.Parse(plan) // the command reports an error
-		wantSameFromAPipe(t, fmt.Sprint("--seed 1 --time-limit ", lines.Last()+time.Second), plan)
+		if slices.ContainsFunc(lines.Faults(), faultplan.WatchesSyncs) {
+			continue // these faults need real processes
+		}
+		flags := fmt.Sprint("--data-flag=--data --seed 1 --time-limit ", lines.Last()+time.Second)
+		wantSameFromAPipe(t, flags, plan)
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -16,6 +17,7 @@ import (
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/internal/disk"
 	"maelraft/maelstrom/workbench/internal/series"
+	"maelraft/maelstrom/workbench/process"
 )
 
 // journalFlag makes the test binary run as a lin-kv store. Its habit and its directory follow.
@@ -102,14 +104,14 @@ func TestFaultsOfDisks(t *testing.T) {
 	}{
 		"a sync": {"syncs", cut, checker.Valid, []string{"found no unsynced data"}},
 		"no sync": {"is lazy", cut, checker.Invalid, []string{
-			"cut the power of n0 at 1.", "Sync it", "bytes of n0/journal.",
+			"cut the power of n0 at 1.", "sync it", "bytes of n0/journal.",
 		}},
 		"no sync, and only a kill": {"is lazy", "1s end kill all", checker.Valid, nil},
 		"a cut after a kill": {"is lazy", "0.8s end kill all\n" + cut, checker.Invalid, []string{
-			"cut the power of n0", "Sync it",
+			"cut the power of n0", "sync it",
 		}},
 		"O_SYNC": {"writes through", cut, checker.Valid, []string{
-			"Not checked: the power cut lost nothing of n0/journal", "O_SYNC",
+			"Not checked: the power cut left n0/journal unchanged", "O_SYNC",
 		}},
 		"a crash at the restart": {"needs a header", cut, checker.Invalid, []string{
 			"no header", "must start from any files", "bytes of n0/journal.",
@@ -121,7 +123,7 @@ func TestFaultsOfDisks(t *testing.T) {
 			"could not cut the power of n0", "256 MiB",
 		}},
 		"io_uring": {"needs a ring", cut, checker.Unknown, []string{"got ENOSYS"}},
-		"a slow disk": {"syncs", "1s 1.2s slow-disk n0 50ms", checker.Valid, []string{
+		"a slow disk": {"syncs", "0.3s 1.2s slow-disk n0 50ms", checker.Valid, []string{
 			"1 fault (slow-disk)",
 		}},
 		"a slow disk without syncs": {"is lazy", "1s end slow-disk n0 1s", checker.Valid, []string{
@@ -130,8 +132,11 @@ func TestFaultsOfDisks(t *testing.T) {
 		"a disk that allows no write": {"syncs", "0s end slow-disk n0 3s", checker.Unknown, []string{
 			"the plan may have allowed none",
 		}},
+		"a stalled disk that recovers": {"syncs", "0.2s 0.6s slow-disk n0 1m", checker.Valid, []string{
+			"Withstood 1 fault (slow-disk)",
+		}},
 		"a pause in a slow sync": {
-			"syncs", "0.9s 1s slow-disk n0 1m\n1s 1.1s pause n0", checker.Valid, []string{"1 pause"},
+			"syncs", "0.9s 1.3s slow-disk n0 1m\n1s 1.1s pause n0", checker.Valid, []string{"1 pause"},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -154,6 +159,21 @@ func TestFaultsOfDisks(t *testing.T) {
 			}
 		})
 	}
+}
+
+// A node may refuse to start without its data.
+func TestCrashAfterAWipeHasNoVerdict(t *testing.T) {
+	short.Skip(t, "it runs a process for seconds")
+	if err := disk.CanWatch(); err != nil {
+		t.Skip(err)
+	}
+	t.Parallel()
+	o := journalOptions(t, "needs a header", "0.2s 0.2s wipe all\n1s end power-cut all")
+	out := &bytes.Buffer{}
+	if _, err := series.Test(t.Context(), o, out); !errors.As(err, new(*process.CrashError)) {
+		t.Fatalf("got %v\n%s", err, out)
+	}
+	wantInAnswer(t, out.String(), "NO VERDICT", "A wipe deleted the data of n0.")
 }
 
 func TestSomeFaultsOfDisksNeedAPlan(t *testing.T) {

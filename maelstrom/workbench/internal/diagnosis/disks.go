@@ -16,8 +16,9 @@ import (
 // This file explains data that is missing after a power cut or a wipe.
 
 const (
-	adviceSync = "The power cut lost data that was written, but not synced. Sync it (fsync or " +
-		"fdatasync) before you reply, and before you send a message that depends on it."
+	adviceSync = "The power cut lost bytes that were not synced. If they held this data, sync it " +
+		"(fsync) before you reply or send a message that depends on it. If not, check that you " +
+		"store the data, and load it at the start."
 	adviceRecover = "The node must start from any files that a power cut can leave. Sync a new " +
 		"file before you rename it or depend on it, and ignore an incomplete last record."
 	adviceWipe = "The wipe destroyed all that its nodes had stored, so this is no fault of their " +
@@ -31,8 +32,8 @@ func faultOf(h *history.History, kill history.Moment) string {
 	return strings.TrimPrefix(note.F, "start-")
 }
 
-// blameDisk returns the last wipe among some kills, or else the first power cut of a node that has
-// lost unsynced data, with its advice. It returns the zero explanation if there is neither.
+// blameDisk returns the last wipe among some kills, or else the first power cut that has lost
+// unsynced data, with its advice. It returns the zero explanation if there is neither.
 func (r *run) blameDisk(kills []history.Moment) explanation {
 	for _, kill := range slices.Backward(kills) {
 		if faultOf(r.History, kill) == faultplan.Wipe {
@@ -40,21 +41,21 @@ func (r *run) blameDisk(kills []history.Moment) explanation {
 		}
 	}
 	for _, kill := range kills {
-		isCut := faultOf(r.History, kill) == faultplan.PowerCut
-		if isCut && slices.ContainsFunc(killedAt(r.History, kill), r.hasLostUnsynced) {
+		hasLost := func(node string) bool { return r.hasLostUnsynced(node, kill) }
+		if slices.ContainsFunc(r.Nodes, hasLost) {
 			return explanation{kill: &kill, advice: adviceSync}
 		}
 	}
 	return explanation{}
 }
 
-func (r *run) hasLostUnsynced(node string) bool {
-	for file := range r.result.Faults.Disks.Lost {
-		if strings.HasPrefix(file, node+"/") {
-			return true
-		}
-	}
-	return false
+// hasLostUnsynced reports whether a kill is a power cut in which a node has lost data.
+func (r *run) hasLostUnsynced(node string, kill history.Moment) bool {
+	cuts := where(r.Kills(node), func(m history.Moment) bool {
+		return faultOf(r.History, m) == faultplan.PowerCut
+	})
+	i, hasLost := slices.Index(cuts, kill), r.result.Faults.Disks.HasLost[node]
+	return 0 <= i && i < len(hasLost) && hasLost[i]
 }
 
 // failedRecovery finds a node that has crashed while it loaded what a power cut had left.
@@ -67,8 +68,7 @@ func failedRecovery(r *run, f report.Finding) explanation {
 	hasRecovered := slices.ContainsFunc(r.Ops, func(op *history.Op) bool {
 		return op.Node == crash.Node && op.Invoked.Index > kill.Index && op.Served()
 	})
-	hasLost := faultOf(r.History, kill) == faultplan.PowerCut && r.hasLostUnsynced(crash.Node)
-	if hasRecovered || !hasLost {
+	if hasRecovered || !r.hasLostUnsynced(crash.Node, kill) {
 		return explanation{}
 	}
 	return explanation{advice: adviceRecover, atAnySpeed: true}

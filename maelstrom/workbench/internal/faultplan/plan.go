@@ -90,7 +90,9 @@ func (p Plan) Last() (last time.Duration) {
 // Held returns how long delayed messages may still be under way, if all faults end at a time.
 func (p Plan) Held(healed time.Duration) (longest time.Duration) {
 	for _, l := range p {
-		longest = max(longest, min(l.Until, healed)+l.Delay-healed)
+		if l.Fault == Slow {
+			longest = max(longest, min(l.Until, healed)+l.Delay-healed)
+		}
 	}
 	return longest
 }

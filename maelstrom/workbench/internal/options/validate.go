@@ -93,7 +93,7 @@ func (o Request) validateChoices() error {
 	// A plan may lose its last kill while the user reduces it.
 	if o.Redeliver && o.NemesisPlan == "" && !o.hasKillingFault() {
 		return errors.New("--redeliver needs --nemesis kill or power-cut: " +
-			"no other fault restarts nodes")
+			"no other random fault restarts nodes")
 	}
 	return o.validateNemesis()
 }

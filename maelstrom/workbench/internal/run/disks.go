@@ -68,16 +68,10 @@ func (s *disks) watching(launch process.Launcher) process.Launcher {
 		if err != nil {
 			return nil, err
 		}
-		kill, pause := node.Kill, node.Pause
+		kill := node.Kill
 		node.Kill = func() {
 			kill()
 			stop()
-		}
-		node.Pause = func(paused bool) {
-			if paused {
-				defer d.Hurry()()
-			}
-			pause(paused)
 		}
 		return node, nil
 	}
@@ -88,6 +82,7 @@ func (s *disks) CutPower(id string) {
 	s.noteFailure("cut the power of "+id, err)
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	s.effects.AddCut(id, len(outcome.Lost) > 0)
 	for _, loss := range outcome.Lost {
 		s.effects.AddLoss(id+"/"+loss.File, loss.Bytes)
 	}

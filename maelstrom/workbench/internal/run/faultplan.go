@@ -27,8 +27,11 @@ func (b *bench) drawnPlan() string {
 	lines := []string{
 		"# The faults of --nemesis " + drawn + ". To play a copy of this file:",
 		"# " + printable.Line(b.Test.Output.PlanCommand()),
-		faultplan.Heading,
 	}
+	if nodes := b.Test.Nodes; nodes.HasDirectories && nodes.DataFlag == "" {
+		lines = append(lines, "# Give the nodes a new directory: this one has the data of this test.")
+	}
+	lines = append(lines, faultplan.Heading)
 	lines = append(lines, b.nemesis.Drawn()...)
 	if cut := b.Test.Faults.LastCut; cut != nil && cut.Outlasts > 0 && b.End > cut.At {
 		lines = append(lines,
