@@ -18,6 +18,8 @@ type Disks struct {
 	Lost map[string]int64 `json:"lost_bytes,omitempty"`
 	// Kept says for some files why the bench did not know what was durable, and so took nothing.
 	Kept map[string]string `json:"kept,omitempty"`
+	// HadFiles reports that some power cut has found a file in its node's directory.
+	HadFiles bool `json:"had_files,omitempty"`
 	// Wiped lists the nodes whose directories were emptied.
 	Wiped []string `json:"wiped,omitempty"`
 	// DelayedSyncs counts the syncs on slow disks.
@@ -30,6 +32,7 @@ type Disks struct {
 // plus returns the sum of two tests, and changes neither.
 func (d Disks) plus(other Disks) Disks {
 	sum := Disks{DelayedSyncs: d.DelayedSyncs + other.DelayedSyncs}
+	sum.HadFiles = d.HadFiles || other.HadFiles
 	sum.Wiped = members.SortedSet(slices.Concat(d.Wiped, other.Wiped))
 	for _, part := range []Disks{d, other} {
 		for file, bytes := range part.Lost {
@@ -74,13 +77,16 @@ func (d Disks) notes(cuts int) (notes []string) {
 	if len(d.Wiped) > 0 {
 		notes = append(notes, "A wipe deleted the data of "+printable.List(d.Wiped)+".")
 	}
-	subject := "The power cuts"
+	subject, inAll := "The power cuts", ", in total"
 	if cuts == 1 {
-		subject = "The power cut"
+		subject, inAll = "The power cut", ""
 	}
 	switch {
 	case len(d.Lost) > 0:
-		notes = append(notes, subject+" lost what was not synced: "+d.describeLosses()+".")
+		notes = append(notes, subject+" lost what was not synced"+inAll+": "+d.describeLosses()+".")
+	case cuts > 0 && !d.HadFiles:
+		notes = append(notes, "Not checked: "+strings.ToLower(subject)+" found no file in the "+
+			"nodes' directories. Files in other places lose nothing.")
 	case cuts > 0 && len(d.Kept) == 0:
 		notes = append(notes, subject+" found no unsynced data in the nodes' directories.")
 	}

@@ -134,7 +134,13 @@ func (f Faults) GuessNotes() []string {
 }
 
 // Notes says what a valid test withstood, and whether its writes stopped for good.
-func (f Faults) Notes() []string { return append(f.effectNotes(), f.Stops.notes()...) }
+func (f Faults) Notes() []string {
+	notes := f.effectNotes()
+	if count, isAsked := f.Effective[faultplan.SlowDisk]; isAsked && count == 0 {
+		notes = append(notes, "No node called a sync, such as fsync, while its disk was slow.")
+	}
+	return append(notes, f.Stops.notes()...)
+}
 
 // effectNotes returns a line with the faults that took effect, or nil if none was requested.
 func (f Faults) effectNotes() []string {

@@ -26,9 +26,16 @@ const journalFlag = "--journal"
 // runJournal is a store of one node that appends each update to a file.
 func runJournal(habit, dir string) int {
 	path, flags := filepath.Join(dir, "journal"), os.O_CREATE|os.O_WRONLY|os.O_APPEND
+	if habit == "stores elsewhere" {
+		path = dir + ".journal"
+	}
 	stored, err := os.ReadFile(path)
 	if habit == "needs a header" && err == nil && len(stored) == 0 {
 		fmt.Fprintln(os.Stderr, "the journal has no header")
+		return 1
+	}
+	if habit == "is interrupted" && err == nil {
+		fmt.Fprintln(os.Stderr, "open: Interrupted system call")
 		return 1
 	}
 	if habit == "needs a ring" {
@@ -113,6 +120,9 @@ func TestFaultsOfDisks(t *testing.T) {
 		"O_SYNC": {"writes through", cut, checker.Valid, []string{
 			"Not checked: the power cut left n0/journal unchanged", "O_SYNC",
 		}},
+		"an unused directory": {"stores elsewhere", cut, checker.Valid, []string{
+			"Not checked: the power cut found no file",
+		}},
 		"a crash at the restart": {"needs a header", cut, checker.Invalid, []string{
 			"no header", "must start from any files", "bytes of n0/journal.",
 		}},
@@ -127,7 +137,7 @@ func TestFaultsOfDisks(t *testing.T) {
 			"1 fault (slow-disk)",
 		}},
 		"a slow disk without syncs": {"is lazy", "1s end slow-disk n0 1s", checker.Valid, []string{
-			"No fault had an effect",
+			"No fault had an effect", "No node called a sync",
 		}},
 		"a disk that allows no write": {"syncs", "0s end slow-disk n0 3s", checker.Unknown, []string{
 			"the plan may have allowed none",
@@ -161,19 +171,25 @@ func TestFaultsOfDisks(t *testing.T) {
 	}
 }
 
-// A node may refuse to start without its data.
-func TestCrashAfterAWipeHasNoVerdict(t *testing.T) {
-	short.Skip(t, "it runs a process for seconds")
+// A node may refuse to start without its data, and need not expect EINTR from a disk.
+func TestCrashThatTheBenchMayHaveCausedHasNoVerdict(t *testing.T) {
+	short.Skip(t, "it runs processes for seconds")
 	if err := disk.CanWatch(); err != nil {
 		t.Skip(err)
 	}
 	t.Parallel()
-	o := journalOptions(t, "needs a header", "0.2s 0.2s wipe all\n1s end power-cut all")
-	out := &bytes.Buffer{}
-	if _, err := series.Test(t.Context(), o, out); !errors.As(err, new(*process.CrashError)) {
-		t.Fatalf("got %v\n%s", err, out)
+	const cut = "1s end power-cut all"
+	for _, c := range []struct{ habit, plan, says string }{
+		{"needs a header", "0.2s 0.2s wipe all\n" + cut, "A wipe deleted the data of n0."},
+		{"is interrupted", cut, "SA_RESTART"},
+	} {
+		out := &bytes.Buffer{}
+		_, err := series.Test(t.Context(), journalOptions(t, c.habit, c.plan), out)
+		if !errors.As(err, new(*process.CrashError)) {
+			t.Fatalf("got %v\n%s", err, out)
+		}
+		wantInAnswer(t, out.String(), "NO VERDICT", c.says)
 	}
-	wantInAnswer(t, out.String(), "NO VERDICT", "A wipe deleted the data of n0.")
 }
 
 func TestSomeFaultsOfDisksNeedAPlan(t *testing.T) {

@@ -61,18 +61,18 @@ func (d *Disk) reportedCalls() map[string]systemCall {
 
 func syncFile(l *ledger, r *report) error {
 	id, err := r.thread.file(r.args[0])
-	l.sync(id)
+	l.sync(id, r.slow)
 	return err
 }
 
-func syncAll(l *ledger, _ *report) error {
-	l.syncAll()
+func syncAll(l *ledger, r *report) error {
+	l.syncInodes(nil, r.slow)
 	return nil
 }
 
 func syncMapping(l *ledger, r *report) error {
 	inodes, err := r.thread.mappedInodes(r.args[0], r.args[1])
-	l.syncInodes(inodes)
+	l.syncInodes(inodes, r.slow)
 	return err
 }
 

@@ -51,6 +51,7 @@ func (l *ledger) cut() (outcome Outcome, err error) {
 		return Outcome{}, err
 	}
 	outcome.Kept = kept
+	l.eachFile(func(string, fs.FileInfo) { outcome.HadFiles = true })
 	for _, r := range resets {
 		if err := r.restore(); err != nil {
 			return outcome, fmt.Errorf("cannot set %s back: %w", r.Loss.File, err)

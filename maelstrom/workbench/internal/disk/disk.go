@@ -45,6 +45,8 @@ type Watched struct {
 type Outcome struct {
 	Lost []Loss
 	Kept []Doubt
+	// HadFiles reports that the directory was not empty.
+	HadFiles bool
 }
 
 // Loss is the part of a file that was not synced.

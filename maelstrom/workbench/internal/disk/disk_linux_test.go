@@ -193,7 +193,7 @@ func TestNewFileHasTheFlagsOfItsCall(t *testing.T) {
 func TestChangeOfSizeIsALoss(t *testing.T) {
 	d := newDisk(t)
 	runScript(t, d, "truncate -s 4096 log")
-	if got := mustCut(t, d); !reflect.DeepEqual(got, Outcome{Lost: []Loss{{"log", 4096}}}) {
+	if got := mustCut(t, d); !reflect.DeepEqual(got.Lost, []Loss{{"log", 4096}}) {
 		t.Errorf("got %+v", got)
 	}
 }
@@ -251,7 +251,7 @@ func TestSparseFileIsWithinTheLimit(t *testing.T) {
 		_, writeErr := unix.Pwrite(fd, []byte("bc"), 32*MaxBytes)
 		return errors.Join(err, writeErr)
 	})
-	if got := mustCut(t, d); !reflect.DeepEqual(got, Outcome{Lost: []Loss{{"log", 2}}}) {
+	if got := mustCut(t, d); !reflect.DeepEqual(got.Lost, []Loss{{"log", 2}}) {
 		t.Errorf("got %+v", got)
 	}
 }
@@ -308,7 +308,7 @@ func TestSlowSyncIgnoresSignals(t *testing.T) {
 	writeLog(t, d, func(fd int) error {
 		thread, began := unix.Gettid(), time.Now()
 		go func() {
-			awaitDelayed(d)
+			awaitDelayed(d, 1)
 			_ = unix.Tgkill(os.Getpid(), thread, unix.SIGURG)
 		}()
 		err := unix.Fsync(fd)
@@ -323,8 +323,8 @@ func TestSlowSyncIgnoresSignals(t *testing.T) {
 	wantLog(t, d, "a", "")
 }
 
-func awaitDelayed(d *Disk) {
-	for d.Watched().Delayed == 0 {
+func awaitDelayed(d *Disk, syncs int) {
+	for d.Watched().Delayed < syncs {
 		runtime.Gosched()
 	}
 }
@@ -349,7 +349,7 @@ func TestSlowSyncEndsEarly(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		awaitDelayed(d)
+		awaitDelayed(d, 1)
 		if ending == "kill" {
 			_ = node.Process.Kill()
 		} else {
@@ -358,5 +358,35 @@ func TestSlowSyncEndsEarly(t *testing.T) {
 		_ = node.Wait()
 		stop()
 		wantLog(t, d, contents, "")
+	}
+}
+
+// Each sync covers the writes before its call, in whichever order the syncs end.
+func TestSlowSyncOmitsLaterWrites(t *testing.T) {
+	t.Parallel()
+	const syncs = 8
+	d := newDisk(t)
+	d.Slow(time.Hour)
+	node := exec.Command("sh", "-c", `while read -r _; do printf a >>log; sync log & done
+		printf b >>log; echo; wait`)
+	node.Dir = d.dir
+	requests, _ := node.StdinPipe()
+	written, _ := node.StdoutPipe()
+	stop, err := d.Watch(node.Start)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for i := 1; i <= syncs; i++ {
+		fmt.Fprintln(requests)
+		awaitDelayed(d, i)
+	}
+	_ = requests.Close()
+	_, _ = written.Read(make([]byte, 1))
+	d.Slow(0)
+	_ = node.Wait()
+	stop()
+	wantLog(t, d, strings.Repeat("a", syncs), "")
+	if d.ledger.earlyBytes != 0 {
+		t.Errorf("the ledger still counts %d bytes", d.ledger.earlyBytes)
 	}
 }

@@ -24,7 +24,8 @@ type ledger struct {
 	files map[fileID]*file
 	// untouched has the files that the directory had when the ledger began.
 	untouched     map[fileID]version
-	bytes         int64  // in all images
+	bytes         int64  // in all durable images
+	earlyBytes    int64  // in the images of slow syncs
 	sweepAt       int    // the number of files at which to look for deleted ones
 	doubtAboutAll string // why the ledger may lack a sync of any file, or ""
 	err           error  // why it has given up, or nil
@@ -43,6 +44,8 @@ type file struct {
 	*os.File
 	durable image
 	doubt   string // why more than that may be durable, or ""
+	// copies counts the images that were taken of it, and durableCopy is the number of durable.
+	copies, durableCopy int
 }
 
 // firstSweep is the number of files up to which deleted ones may stay in the ledger.
@@ -153,6 +156,8 @@ func (l *ledger) copy(f *file) error {
 	if f.doubt != "" {
 		return nil // it loses nothing anyway
 	}
+	f.copies++
+	f.durableCopy = f.copies
 	try := func() error {
 		l.bytes -= f.durable.bytes
 		err := f.durable.update(f.File, MaxBytes-l.bytes)
@@ -169,31 +174,33 @@ func (l *ledger) copy(f *file) error {
 	return nil
 }
 
-// sync notes that the node syncs a file.
-func (l *ledger) sync(id fileID) {
-	l.update(func() error {
-		if f := l.files[id]; f != nil {
-			return l.copy(f)
-		}
-		return nil
-	})
+// sync notes that the node syncs a file. slow is nil for a sync without a delay.
+func (l *ledger) sync(id fileID, slow slowSync) {
+	l.update(func() error { return l.copyForSync(id, slow) })
 }
 
-func (l *ledger) syncAll() { l.syncInodes(nil) }
+// copyForSync makes a file durable, now or at the end of a slow sync. Without room for another
+// image, it does so now: a real disk may finish a write before the sync returns.
+func (l *ledger) copyForSync(id fileID, slow slowSync) error {
+	if l.files[id] == nil || (slow != nil && l.copyEarly(id, slow)) {
+		return nil
+	}
+	return l.copy(l.files[id])
+}
 
 // syncInodes notes that the node syncs the files with some inodes. A layered file system may show
 // other numbers for a mapping than for its file, so all files count as synced if none has one.
-func (l *ledger) syncInodes(inodes []uint64) {
+func (l *ledger) syncInodes(inodes []uint64, slow slowSync) {
 	l.update(func() error {
 		isAny := false
 		for id := range l.files {
 			isAny = isAny || slices.Contains(inodes, id.inode)
 		}
-		for id, f := range l.files {
+		for id := range l.files {
 			if isAny && !slices.Contains(inodes, id.inode) {
 				continue
 			}
-			if err := l.copy(f); err != nil {
+			if err := l.copyForSync(id, slow); err != nil {
 				return err
 			}
 		}

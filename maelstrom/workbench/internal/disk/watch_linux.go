@@ -6,7 +6,6 @@ import (
 	"os"
 	"runtime"
 	"sync"
-	"time"
 
 	"github.com/elastic/go-seccomp-bpf/arch"
 	"golang.org/x/sys/unix"
@@ -117,6 +116,7 @@ type report struct {
 	// descriptor is the call's result, if the bench has executed it as opening describes.
 	descriptor *os.File
 	opening    opening
+	slow       slowSync // nil unless the call is a sync on a slow disk
 }
 
 // answer lets a call proceed after its effects on the disk.
@@ -126,9 +126,11 @@ func (w *watcher) answer(n notification) {
 	case call.hidesSyncs:
 		errno = unix.ENOSYS
 		w.disk.note(func(seen *Watched) { seen.RefusedRing = true })
-	case call.syncs && !w.waitForDisk():
-		return
-	case w.disk.ledger != nil && call.record != nil:
+	case call.syncs:
+		if !w.sync(call, r) {
+			return
+		}
+	default:
 		w.record(call, r)
 	}
 	if r.descriptor != nil && r.handOver(w.listener) == nil {
@@ -155,36 +157,13 @@ func (w *watcher) callOf(n notification) systemCall {
 
 // record enters a call in the ledger. If it cannot, the ledger may lack a sync.
 func (w *watcher) record(call systemCall, r *report) {
+	if w.disk.ledger == nil || call.record == nil {
+		return
+	}
 	err := call.record(w.disk.ledger, r)
 	if err != nil && isWaiting(w.listener, r.id) { // a killed thread has synced nothing
 		w.disk.ledger.doubtEveryFile("the bench may not inspect the node's process")
 	}
-}
-
-// waitForDisk delays a sync on a slow disk. It returns false if the node has been killed meanwhile.
-func (w *watcher) waitForDisk() bool {
-	began := time.Now()
-	delay, changed := w.disk.presentDelay()
-	if delay > 0 {
-		w.disk.note(func(seen *Watched) { seen.Delayed++ })
-	}
-	for time.Since(began) < delay {
-		select {
-		case <-time.After(delay - time.Since(began)):
-		case <-changed:
-			delay, changed = w.disk.presentDelay()
-		case <-w.stopped:
-			return false
-		}
-	}
-	return true
-}
-
-// presentDelay returns the delay of a sync, and a channel that is closed when that changes.
-func (d *Disk) presentDelay() (time.Duration, <-chan struct{}) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	return d.delay, d.changed
 }
 
 func (d *Disk) note(change func(*Watched)) {

@@ -38,6 +38,7 @@ type Evidence struct {
 	AllMessages network.Stats // of all phases
 	Disks       figures.Disks
 	DiskFailure error // why a fault of a disk has not had its full effect
+	Watched     bool  // the kernel has reported the nodes' syncs to the bench
 	RefusedRing bool  // see disk.Watched
 
 	// Judge and Stored.Causes add the rest before they apply the rules.

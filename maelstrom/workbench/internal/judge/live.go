@@ -55,7 +55,7 @@ func (e *Evidence) GiveUp(r *report.Result, saturated bool) {
 	e.noteMalformed()
 	e.summarize(r)
 	r.Checked.Official.Verdict, r.Checked.Strict.Verdict = checker.Unknown, checker.Unknown
-	causes := append(failure(e), refusedRing(e)...)
+	causes := slices.Concat(failure(e), refusedRing(e), interruptedCall(e))
 	busy := subject.Of(subject.Busy, "")
 	switch {
 	case r.Busy == "":

@@ -41,6 +41,7 @@ func (b *bench) openDisks(cfg *process.Config) error {
 		b.disks.byNode[id] = d
 	}
 	if slices.ContainsFunc(names, faultplan.WatchesSyncs) {
+		b.Watched = true
 		cfg.Launch = b.disks.watching(cfg.Launch)
 	}
 	return nil
@@ -83,6 +84,7 @@ func (s *disks) CutPower(id string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.effects.AddCut(id, len(outcome.Lost) > 0)
+	s.effects.HadFiles = s.effects.HadFiles || outcome.HadFiles || err != nil
 	for _, loss := range outcome.Lost {
 		s.effects.AddLoss(id+"/"+loss.File, loss.Bytes)
 	}
