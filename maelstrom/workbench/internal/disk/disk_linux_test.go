@@ -198,6 +198,22 @@ func TestChangeOfSizeIsALoss(t *testing.T) {
 	}
 }
 
+// An image does not store a block of zeros, but that block is data like any other.
+func TestBlocksOfZeros(t *testing.T) {
+	const write = "head -c %d /dev/zero | tr '\\0' '%s' | dd of=log conv=notrunc%s; "
+	for _, c := range [][2]string{{"a", `\0`}, {`\0`, "a"}} {
+		d := newDisk(t)
+		runScript(t, d, fmt.Sprintf(write, 2*blockSize, c[1], ",fsync")+
+			fmt.Sprintf(write, 2*blockSize, c[0], ",fsync")+fmt.Sprintf(write, blockSize, c[1], ""))
+		lost := mustCut(t, d).Lost
+		got, _ := os.ReadFile(filepath.Join(d.dir, "log"))
+		want := strings.Repeat(strings.Replace(c[0], `\0`, "\x00", 1), 2*blockSize)
+		if string(got) != want || !reflect.DeepEqual(lost, []Loss{{"log", blockSize}}) {
+			t.Errorf("%s was synced: the cut lost %v, and left %d bytes", c[0], lost, len(got))
+		}
+	}
+}
+
 func TestSyncOfTheFileSystem(t *testing.T) {
 	short.Skip(t, "it waits for the writes of other programs")
 	d := newDisk(t)

@@ -73,6 +73,9 @@ func install(filter []bpf.RawInstruction) (listener int, err error) {
 	if errno != 0 {
 		return 0, explainRefusal(errno)
 	}
+	// Since Linux 6.6, the node and the bench can wake each other without a change of processor.
+	_ = unix.IoctlSetInt(int(fd), unix.SECCOMP_IOCTL_NOTIF_SET_FLAGS,
+		unix.SECCOMP_USER_NOTIF_FD_SYNC_WAKE_UP)
 	return int(fd), nil
 }
 

@@ -1,10 +1,13 @@
 package disk
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
+	"iter"
 	"os"
+	"sync"
 
 	"golang.org/x/sys/unix"
 )
@@ -15,11 +18,17 @@ const blockSize = 64 << 10
 var errTooLarge = fmt.Errorf("its directory has more than %d MiB or %d files",
 	MaxBytes>>20, MaxFiles)
 
+// A log often has preallocated zeros. Reading them into one buffer is faster than storing them.
+var (
+	buffers = sync.Pool{New: func() any { return new([blockSize]byte) }}
+	zeros   [blockSize]byte
+)
+
 // image is a copy of a file. Its zero value is that of an empty file.
 type image struct {
 	size   int64
-	blocks map[int64][]byte // by offset; only the last one may be short
-	bytes  int64            // in the blocks
+	blocks map[int64][]byte // by offset, without those of zeros; only the last may be short
+	bytes  int64            // of the file that are not in holes
 }
 
 // update makes the image a copy of a file, unless that has more data than a limit. It reuses the
@@ -31,27 +40,44 @@ func (m *image) update(f *os.File, limit int64) error {
 	}
 	earlier := m.blocks
 	*m = image{size: size, blocks: make(map[int64][]byte, len(earlier))}
-	for at := nextData(f, 0, size); at < size; at = nextData(f, at+blockSize, size) {
-		at -= at % blockSize
+	buffer := buffers.Get().(*[blockSize]byte)
+	defer buffers.Put(buffer)
+	for at := range blocksWithData(f, size) {
 		length := min(blockSize, size-at)
 		if m.bytes += length; m.bytes > limit {
 			return errTooLarge
 		}
-		block := earlier[at]
-		if int64(cap(block)) < length {
-			block = make([]byte, min(2*length, blockSize))
-		}
-		n, err := f.ReadAt(block[:length], at)
+		n, err := f.ReadAt(buffer[:length], at)
 		if err != nil && !errors.Is(err, io.EOF) {
 			return err
 		}
-		m.blocks[at] = block[:n]
+		if block := buffer[:n]; n < blockSize || !bytes.Equal(block, zeros[:]) {
+			m.blocks[at] = append(earlier[at][:0], block...)
+		}
 		if int64(n) < length { // another thread has truncated the file meanwhile
 			m.size = at + int64(n)
 			break
 		}
 	}
 	return nil
+}
+
+// blocksWithData yields the offsets of the blocks that are not entirely in a hole.
+func blocksWithData(f *os.File, size int64) iter.Seq[int64] {
+	return func(yield func(int64) bool) {
+		for at := nextData(f, 0, size); at < size; at = nextData(f, at, size) {
+			hole, err := f.Seek(at, unix.SEEK_HOLE)
+			if err != nil {
+				hole = size
+			}
+			end := min(max(hole, at+1), size)
+			for at -= at % blockSize; at < end; at += blockSize {
+				if !yield(at) {
+					return
+				}
+			}
+		}
+	}
 }
 
 // nextData returns the first offset from some offset on that is not in a hole, or else the size.

@@ -176,7 +176,12 @@ func (l *ledger) copy(f *file) error {
 
 // sync notes that the node syncs a file. slow is nil for a sync without a delay.
 func (l *ledger) sync(id fileID, slow slowSync) {
-	l.update(func() error { return l.copyForSync(id, slow) })
+	l.update(func() error {
+		if f := l.files[id]; f != nil { // the real disk can write while the bench copies
+			_ = unix.SyncFileRange(int(f.Fd()), 0, 0, unix.SYNC_FILE_RANGE_WRITE)
+		}
+		return l.copyForSync(id, slow)
+	})
 }
 
 // copyForSync makes a file durable, now or at the end of a slow sync. Without room for another
