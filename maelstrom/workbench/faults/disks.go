@@ -29,12 +29,13 @@ func (n *Nemesis) damage(e *episode, id string) {
 
 // slowDisks gives each disk the longest delay of the active faults. A node is spared until it has
 // answered init, because the init timeout would expire. So is a paused one, because a process
-// cannot stop while it waits for a sync. The caller holds mu.
+// cannot stop while it waits for a sync. A killed node keeps its delay, or else its waiting syncs
+// would end just before its power is cut. The caller holds mu.
 func (n *Nemesis) slowDisks() {
 	if n.Disks == nil {
 		return
 	}
-	spared := slices.Concat(n.down(), n.starting, n.paused)
+	spared := slices.Concat(n.starting, n.paused)
 	for _, id := range n.Nodes {
 		var delay time.Duration
 		for _, e := range n.active {

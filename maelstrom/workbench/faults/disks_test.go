@@ -13,8 +13,8 @@ func TestPlansActOnDisks(t *testing.T) {
 		"1s 3s slow-disk n0 1s\n2s 2.5s slow-disk n0 2s": "delay n0 by 1s, delay n0 by 2s, " +
 			"delay n0 by 1s, delay n0 by 0s",
 		"1s end slow-disk n0 1s\n2s 3s pause n0": "delay n0 by 1s, delay n0 by 0s, delay n0 by 1s",
-		"1s end slow-disk n0 1s\n2s 3s kill n0": "delay n0 by 1s, kill n0, delay n0 by 0s, " +
-			"restart n0, delay n0 by 1s",
+		"1s end slow-disk n0 1s\n2s 3s kill n0": "delay n0 by 1s, kill n0, restart n0, " +
+			"delay n0 by 0s, delay n0 by 1s",
 	} {
 		n := play(t, []string{"n0", "n1"}, plan)
 		if got := strings.Join(n.Target.(*fakeCluster).deeds, ", "); got != want {

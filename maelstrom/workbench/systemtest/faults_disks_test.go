@@ -68,6 +68,9 @@ func runJournal(habit, dir string) int {
 		if update != "" && habit == "syncs" {
 			_ = journal.Sync()
 		}
+		if update != "" && habit == "syncs later" {
+			go func() { _ = journal.Sync() }()
+		}
 		reply["in_reply_to"] = m.Get("body.msg_id").Int()
 		envelope := fields{"src": m.Get("dest").Str, "dest": m.Get("src").Str, "body": reply}
 		_ = json.NewEncoder(os.Stdout).Encode(envelope)
@@ -117,6 +120,9 @@ func TestFaultsOfDisks(t *testing.T) {
 		"a cut after a kill": {"is lazy", "0.8s end kill all\n" + cut, checker.Invalid, []string{
 			"cut the power of n0", "sync it",
 		}},
+		"a reply before its sync": {
+			"syncs later", "0s end slow-disk n0 1m\n" + cut, checker.Invalid, []string{"sync it"},
+		},
 		"O_SYNC": {"writes through", cut, checker.Valid, []string{
 			"Not checked: the power cut left n0/journal unchanged", "O_SYNC",
 		}},
@@ -158,7 +164,7 @@ func TestFaultsOfDisks(t *testing.T) {
 			}
 			t.Parallel()
 			out, o := &bytes.Buffer{}, journalOptions(t, c.habit, c.plan)
-			o.FinalReads = !strings.Contains(c.plan, "slow-disk")
+			o.FinalReads = !strings.Contains(c.plan, "slow-disk") || c.want == checker.Invalid
 			r, err := series.Test(t.Context(), o, out)
 			if err != nil || r.Verdict != c.want {
 				t.Fatalf("got %s, %v; want %s\n%s", r.Verdict, err, c.want, out)
