@@ -191,6 +191,36 @@ func TestMarkerFileIsText(t *testing.T) {
 	}
 }
 
+// markerSpy is a user's file system whose marker file must not be synced.
+type markerSpy struct{ wal.FS }
+
+type unsyncedFile struct{ wal.File }
+
+func (unsyncedFile) Sync() error { return errors.New("the marker file was synced") }
+
+func (s markerSpy) Create(name string) (wal.File, error) {
+	f, err := s.FS.Create(name)
+	if name == "README" {
+		f = unsyncedFile{f}
+	}
+	return f, err
+}
+
+// A user's file system may count its syncs to place a crash, so the marker file adds none.
+func TestMarkerFileOfAnotherFileSystemIsNotSynced(t *testing.T) {
+	dir, err := wal.Dir(t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	s, _, err := open(markerSpy{dir}, io.Discard)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := s.Close(); err != nil {
+		t.Fatal(err)
+	}
+}
+
 // The log file is locked too, because some network file systems lock a directory only locally.
 func TestLogIsLocked(t *testing.T) {
 	path, dir, _ := realDir(t)
