@@ -18,7 +18,8 @@ var (
 	missed = figure{"missed, %", 2, ratio(func(o outcome) (int, int) {
 		return 100 * o.missed, o.due
 	})}
-	messages = figure{"messages", 1, ratio(func(o outcome) (int, int) { return o.messages, o.served })}
+	messages  = figure{"messages", 1, ratio(func(o outcome) (int, int) { return o.messages, o.served })}
+	bodyBytes = figure{"bytes", 0, ratio(func(o outcome) (int, int) { return o.bytes, o.served })}
 
 	readMedian       = figure{"read, median, ms", 0, quantile(reads, 0.5)}
 	readP99          = figure{"read, p99, ms", 0, quantile(reads, 0.99)}

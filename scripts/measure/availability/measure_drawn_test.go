@@ -41,7 +41,10 @@ func TestMeasureDrawn(t *testing.T) {
 		p.other, p.otherName = readTallies(t, *against, first, last), "Before"
 	} else {
 		p.other, p.otherName = runDrawn(t, first, last, peerNode, false), "Peer"
-		p.withoutRelays = runDrawn(t, first, last, ourNodeWithoutRelays, true)
+		p.variants = []variant{
+			{"Ours with `--client-timeout`", runDrawn(t, first, last, ourNodeWithClientTimeout, true)},
+			{"Ours without relays", runDrawn(t, first, last, ourNodeWithoutRelays, true)},
+		}
 	}
 	p.ours = runDrawn(t, first, last, ourNode, true)
 

@@ -18,6 +18,12 @@ type contestant func(*test) process.Launcher
 // ourNode is maelraft with the defaults of its command line, and a data directory under kills.
 func ourNode(t *test) process.Launcher { return pausable(t.serve) }
 
+// ourNodeWithClientTimeout is ourNode, but is told the clients' timeout, as the peer is.
+func ourNodeWithClientTimeout(t *test) process.Launcher {
+	t.tellsTimeout = true
+	return ourNode(t)
+}
+
 // ourNodeWithoutRelays is ourNode, but reaches its peers only directly, as the peer does.
 func ourNodeWithoutRelays(t *test) process.Launcher {
 	return pausable(func(ctx context.Context, in io.Reader, out, errs io.Writer) error {
@@ -31,7 +37,7 @@ func (t *test) serve(_ context.Context, in io.Reader, out, errs io.Writer) error
 	if t.hasKills() {
 		o.DataDir = filepath.Join(t.dir, "data", "{node}")
 	}
-	if t.script != nil { // the clients' timeout does not follow a script's delays
+	if t.tellsTimeout {
 		o.ClientTimeout = int(t.timeout.Milliseconds())
 	}
 	return maelstrom.Serve(in, out, errs, o)

@@ -16,7 +16,9 @@ type outcome struct {
 	requests, late   int // late: a running node did not reply before the client timed out
 	served, messages int
 	due, missed      int
-	reads, writes    []float64 // the latencies of the due requests that were served
+	bytes            int       // of the messages
+	reads, writes    []float64 // the latencies of the due requests
+	waited           float64   // the sum of those that were served
 	firstWrite       float64   // from the start, or from a script's strike
 	longestGap       float64   // after the first write: the time with a majority until the next
 	invalid          error
@@ -32,7 +34,7 @@ func newOutcome(s scenario, ops []*history.Op, t timeline) outcome {
 	for _, op := range ops {
 		at := op.Invoked.Time
 		if t.alwaysAble(op.Node, at, at+s.timeout) {
-			o.addDue(op)
+			o.addDue(op, s.timeout)
 		}
 		if op.Returned.Time-at >= s.timeout && t.alwaysRunning(op.Node, at, at+s.timeout) {
 			o.late++
@@ -56,15 +58,20 @@ func newOutcome(s scenario, ops []*history.Op, t timeline) outcome {
 	return o
 }
 
-// addDue records a request that the faults allowed its node to serve.
-func (o *outcome) addDue(op *history.Op) {
+// addDue records a request that the faults allowed its node to serve. A missed one counts with the
+// client's timeout, or a node could lower its p99 by never answering its slowest requests.
+func (o *outcome) addDue(op *history.Op, timeout time.Duration) {
 	o.due++
-	switch took := millis(op.Returned.Time - op.Invoked.Time); {
-	case !op.Served():
+	took := millis(timeout)
+	if op.Served() {
+		took = millis(op.Returned.Time - op.Invoked.Time)
+		o.waited += took
+	} else {
 		o.missed++
-	case op.Entry().ReadOnly:
+	}
+	if op.Entry().ReadOnly {
 		o.reads = append(o.reads, took)
-	default:
+	} else {
 		o.writes = append(o.writes, took)
 	}
 }

@@ -67,8 +67,11 @@ func TestDueNeedsAMajorityForTheWholeTimeout(t *testing.T) {
 		read.op("n1", 6000, history.Fail),
 		write.op("n1", 6000, history.OK),
 	}, downFrom5To9("n0"))
-	if o.due != 4 || o.missed != 2 || o.served != 3 || len(o.reads) != 1 || len(o.writes) != 1 {
+	if o.due != 4 || o.missed != 2 || o.served != 3 {
 		t.Errorf("got %+v", o)
+	}
+	if !slices.Equal(o.reads, []float64{20, 1000}) || o.waited != 40 {
+		t.Errorf("a missed request must count with the timeout, but not as a wait: %+v", o)
 	}
 }
 

@@ -22,15 +22,11 @@ type tally struct {
 
 // newTally measures times in timeouts of the scenario's clients.
 func newTally(seed uint64, s scenario, o outcome) tally {
-	var waited float64
-	for _, took := range slices.Concat(o.reads, o.writes) {
-		waited += took
-	}
 	return tally{
 		Seed: seed, Scenario: s.String(),
 		Requests: o.requests, Late: o.late, Due: o.due, Missed: o.missed,
 		Served: o.served, Messages: o.messages,
-		Waited: waited / millis(s.timeout),
+		Waited: o.waited / millis(s.timeout),
 		Gap:    min(o.longestGap, millis(s.duration)) / millis(s.timeout),
 	}
 }
@@ -76,8 +72,13 @@ func (f total) of(all []tally) (value float64, pulls []float64) {
 type pairs struct {
 	ours, other []tally
 	otherName   string
-	// withoutRelays is a third run, of our node, or nil. Only its totals are shown.
-	withoutRelays []tally
+	variants    []variant
+}
+
+// variant is a further run of our node, with other settings. Only its totals are shown.
+type variant struct {
+	name    string
+	tallies []tally
 }
 
 // enoughScenarios is how many it takes for a verdict. With fewer, the margin itself is chance.
@@ -96,8 +97,8 @@ func (p pairs) totalsTable() string {
 	}
 	table := line(names...) + "|---" + strings.Repeat("|--:", len(totals)) + "|\n" +
 		totalsRow("Ours", p.ours)
-	if p.withoutRelays != nil {
-		table += totalsRow("Ours without relays", p.withoutRelays)
+	for _, v := range p.variants {
+		table += totalsRow(v.name, v.tallies)
 	}
 	return table + totalsRow(p.otherName, p.other) +
 		line(ratios...) + line(differences...) + line(verdicts...)

@@ -34,9 +34,10 @@ func TestVerdictNeedsMoreThanOneScenario(t *testing.T) {
 }
 
 func TestTotalsHaveARowForEachRun(t *testing.T) {
-	p := pairs{twentyTallies(), twentyTallies(), "Peer", twentyTallies()}
+	withoutRelays := variant{"Ours without relays", twentyTallies()}
+	p := pairs{twentyTallies(), twentyTallies(), "Peer", []variant{withoutRelays}}
 	for i := range p.ours {
-		p.withoutRelays[i].Missed, p.other[i].Missed = 15, 20
+		withoutRelays.tallies[i].Missed, p.other[i].Missed = 15, 20
 	}
 	got := p.totalsTable()
 	for _, want := range []string{

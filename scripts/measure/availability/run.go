@@ -77,7 +77,8 @@ func (t *test) run(ctx context.Context, node contestant) (outcome, error) {
 
 	h := clients.History()
 	o := newOutcome(t.scenario, h.Ops, newTimeline(t.Nodes(), phases))
-	o.messages = t.cluster.Net.Snapshot().Servers.Sent
+	traffic := t.cluster.Net.Snapshot().Servers
+	o.messages, o.bytes = traffic.Sent, int(traffic.Bytes)
 	if result := work.Check(h).Strict; result.Verdict != checker.Valid {
 		o.invalid = fmt.Errorf("the history is %v", result.Verdict)
 		for _, a := range result.Anomalies {

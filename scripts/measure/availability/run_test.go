@@ -15,8 +15,8 @@ func TestBothNodesFailOver(t *testing.T) {
 	s := scenario{nodes: 3, latency: 10 * ms, script: isolatedLeader, duration: 12 * time.Second}
 	r := measure(t, s, 1, 1)
 	for _, o := range slices.Concat(r.ours, r.peer) {
-		if o.firstWrite < millis(detection) || o.firstWrite == never || o.messages == 0 {
-			t.Errorf("failover after %v ms, with %d messages", o.firstWrite, o.messages)
+		if o.firstWrite < millis(detection) || o.firstWrite == never || o.bytes <= o.messages {
+			t.Errorf("failover after %v ms, with %d bytes in %d messages", o.firstWrite, o.bytes, o.messages)
 		}
 	}
 }
@@ -24,7 +24,7 @@ func TestBothNodesFailOver(t *testing.T) {
 func TestBothNodesKeepTheirLogsAcrossKills(t *testing.T) {
 	r := measure(t, scenario{nodes: 1, nemesis: kills, rate: 10, interval: time.Second}, 1, 1)
 	for _, o := range slices.Concat(r.ours, r.peer) {
-		if o.invalid != nil || len(o.writes) == 0 {
+		if o.invalid != nil || o.firstWrite == never {
 			t.Errorf("%d writes, invalid: %v", len(o.writes), o.invalid)
 		}
 	}

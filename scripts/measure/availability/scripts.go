@@ -31,10 +31,12 @@ type link struct{ src, dest string }
 func (l link) has(node string) bool { return l.src == node || l.dest == node }
 
 func atLeader(l link) bool   { return l.has(leader) }
+func toLeader(l link) bool   { return l.dest == leader }
 func atFollower(l link) bool { return l.has(follower) }
 
 var (
 	isolatedLeader = &script{strike: atLeader}
+	deafLeader     = &script{strike: toLeader}
 	slowFollower   = &script{slow: follower, slowAt: prepareAt}
 	slowFailover   = &script{slow: follower, slowAt: prepareAt, strike: atLeader}
 	// Followers would take a sudden delay for a crash, and replace the leader.
