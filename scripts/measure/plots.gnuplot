@@ -6,11 +6,11 @@ set datafile separator "|"
 table = "< grep -E '[0-9] [|] (higher|lower) [|]$' results/speed.md"
 
 # The columns of the table; the first is empty.
-isLower(_) = trim(strcol(10)) eq "lower"
+isLower(_) = trim(strcol(11)) eq "lower"
 figure(_) = trim(strcol(3)) . (isLower(0) ? " (lower is better)" : "")
 ratio(_) = column(7)
-lowest(_) = words(strcol(8)) ? real(word(strcol(8), 1)) : ratio(0)
-highest(_) = words(strcol(8)) ? real(word(strcol(8), 3)) : ratio(0)
+lowest(_) = words(strcol(9)) ? real(word(strcol(9), 1)) : ratio(0)
+highest(_) = words(strcol(9)) ? real(word(strcol(9), 3)) : ratio(0)
 wins(_) = isLower(0) ? ratio(0) < 1 : ratio(0) > 1
 bar(ifWon) = wins(0) == ifWon ? ratio(0) : 1 # bars start at 1, so the others are empty
 

@@ -31,34 +31,54 @@ func TestSelectRows(t *testing.T) {
 }
 
 func TestCells(t *testing.T) {
-	const failed = "| failed |  |  |  |  | higher |"
+	const failed = "| failed |  |  |  |  |  | higher |"
 	for _, c := range []struct {
 		row   string
 		pairs []pair
 		want  string
 	}{
-		{"api-64", []pair{{300, 100, 1, 2}}, "| 3.0 | 3.0 to 3.0 | 0.50 | higher |"},
-		{"api-64", []pair{{299, 100, 1, 2}}, "| 2.9 | 2.9 to 2.9 | 0.50 | higher |"},
+		{"api-64", []pair{{300, 100, 1, 2}}, "| 3.0 | 3.0 | 3.0 to 3.0 | 0.50 | higher |"},
+		{"api-64", []pair{{299, 100, 1, 2}}, "| 2.9 | 2.9 | 2.9 to 2.9 | 0.50 | higher |"},
 		{ // the median of the ratios, which is not the ratio of the medians
 			"node-rate",
 			[]pair{{12345, 12345, 1, 4}, {3000, 2000, 3, 4}, {4000, 1000, 9, 4}},
-			"| 4000 | 2000 | 1.50 | 1.00 to 4.0 | 0.75 | higher |",
+			"| 4000 | 2000 | 1.50 | 1.50 | 1.00 to 4.0 | 0.75 | higher |",
 		},
 		{"node-cpu", []pair{{1001, 1000, 1001, 1000}}, "| 1.01 to 1.01 | 1.01 | lower |"},
-		{"node-cpu", []pair{{50, 50, 1, 1}}, "| 1.00 | 1.00 to 1.00 | 1.00 | lower |"},
+		{"node-cpu", []pair{{50, 50, 1, 1}}, "| 1.00 | 1.00 | 1.00 to 1.00 | 1.00 | lower |"},
 		{"node-rate", []pair{{50, 50, 1, 1}, {0, 50, 1, 1}}, failed},
 		{"node-rate", []pair{{50, 0, 1, 1}}, failed},
 		{"node-rate", []pair{{50, 50, 0, 1}}, failed},
 		{"node-rate", []pair{{50, 50, 1, math.Inf(1)}}, failed},
 		{"node-rate", []pair{{50, 50, 1, math.NaN()}}, failed},
 		{"node-rate", nil, failed},
-		{"memory", []pair{{Ours: 349}}, "| none | 349 |  |  |  |  | lower |"},
+		{"memory", []pair{{Ours: 349}}, "| none | 349 |  |  |  |  |  | lower |"},
 	} {
 		selected, _ := selectRows(c.row)
-		got := table([]result{newResult(selected[0], c.pairs, nil)})
+		r := result{row: selected[0]}
+		r.add(c.pairs, nil)
+		got := table([]result{r})
 		if !strings.HasSuffix(got, c.want+"\n") {
 			t.Errorf("%s with %v: want %s at the end of\n%s", c.row, c.pairs, c.want, got)
 		}
+	}
+}
+
+// One lucky run does not decide the ratio, and the median of all pairs together would be 1.90.
+func TestRatioIsTheMedianOfTheRuns(t *testing.T) {
+	left := [][]float64{{190, 195, 199}, {130, 140, 191}, {120, 150, 192}}
+	source := &measurement{run: func() (figures, error) {
+		var pairs []pair
+		for _, ours := range left[0] {
+			pairs = append(pairs, pair{ours, 100, 1, 1})
+		}
+		left = left[1:]
+		return figures{"a": pairs}, nil
+	}}
+	results, err := measure([]row{{name: "a", peer: "b", better: higher, source: source}}, 3)
+	const want = "| 150 | 100 | 1.50 | 1.95, 1.40, 1.50 | 1.20 to 1.99 |"
+	if got := table(results); err != nil || !strings.Contains(got, want) {
+		t.Errorf("want %s in\n%s%v", want, got, err)
 	}
 }
 
@@ -97,8 +117,8 @@ func TestMeasureRunsEachSourceOnceAndContinues(t *testing.T) {
 	}}
 	results, err := measure([]row{
 		{source: fails}, {name: "a", source: shared}, {name: "b", source: shared},
-	})
-	if !errors.Is(err, broken) || runs != 1 || results[2].pairs[0].Ours != 2 {
+	}, 3)
+	if !errors.Is(err, broken) || runs != 1 || results[2].runs[0][0].Ours != 2 {
 		t.Errorf("got %v and %v after %d runs", results, err, runs)
 	}
 }
@@ -111,7 +131,7 @@ func TestPageKeepsItsMethod(t *testing.T) {
 	_, method, _ := strings.Cut(string(old), "## Method")
 	page := string(old)
 	for _, ours := range []float64{120000000, 980000000} {
-		results := []result{{row: rows[0], pairs: []pair{{ours, 1, 1, 1}}}}
+		results := []result{{row: rows[0], runs: [][]pair{{{ours, 1, 1, 1}}}}}
 		section := figuresSection(results, "commit 0123abcd")
 		if page, err = pages.Replace(page, figuresHeading, section); err != nil {
 			t.Fatal(err)
