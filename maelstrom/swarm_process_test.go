@@ -187,7 +187,7 @@ func (p *swarmProcess) sendFrame(to, typ string, frame []byte) bool {
 type swarmLog struct{ *swarmProcess }
 
 var alarming = regexp.MustCompile(
-	`panic|BROKEN|LOST|UNREADABLE|FAILED|old copy|members (may )?differ|dropped: (bad_|unreadable)`)
+	`panic|BROKEN|LOST|UNREADABLE|FAILED|old copy|restarted without|members (may )?differ|dropped: (bad_|unreadable)`)
 
 func (l swarmLog) Write(line []byte) (int, error) {
 	if l.isDead() {

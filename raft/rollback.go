@@ -18,13 +18,16 @@ import (
 // network that repeats old messages can give it the same inputs as in the forgotten run.
 
 type rollback struct {
-	nonce uint64 // chooses the place together with the seed
+	nonce    uint64 // chooses the place together with the seed
+	wasEmpty bool   // the storage had nothing when the node started
 	// The leader of the term earlierTerm had the entries up to earlierIndex before the node sent a
 	// command. Both stay as they are once hasSent is set.
 	earlierTerm  Term
 	earlierIndex Index
 	hasSent      bool
 }
+
+func (b *rollback) restore(saved Saved) { b.wasEmpty = saved.Term == 0 }
 
 // setNonce moves the tickets of a node that has had no input yet to another place.
 func (n *Node) setNonce(nonce uint64) {
@@ -83,8 +86,12 @@ func (r *replica) isForgotten(e *Entry) bool {
 // skipForgottenTickets moves to tickets beyond a forgotten one, because the leader ignores lower
 // ones. It ends the pending proposals for the same reason.
 func (r *replica) skipForgottenTickets(forgotten Ticket) {
-	r.log(slog.LevelWarn, "this node has started from an old copy of its data, and may have "+
-		"forgotten votes and acknowledgements: remove it from the cluster, and add an empty node")
+	start := "started from an old copy of its data"
+	if r.rollback.wasEmpty {
+		start = "restarted without its data" // a Maelstrom node matches these words
+	}
+	r.log(slog.LevelWarn, "this node has "+start+", and may have forgotten votes and "+
+		"acknowledgements: remove it from the cluster, and add an empty node")
 	r.endProposals(ErrUnavailable, func(proposal) bool { return true })
 	r.beginTickets(uint64(max(forgotten, r.lastTicket)/ticketsPerRun) + 1)
 }

@@ -2,7 +2,9 @@ package raft
 
 import (
 	"fmt"
+	"log/slog"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -35,6 +37,22 @@ func TestOldCopyOfTheStorage(t *testing.T) {
 				t.Errorf("seed %d: after %d forgotten commands in run %d, the node is in run %d",
 					seed, forgotten, run, now)
 			}
+		}
+	}
+}
+
+// The warning speaks of an old copy only if the node has started from one.
+func TestWarningNamesWhatTheNodeStartedFrom(t *testing.T) {
+	for want, saved := range map[string]Saved{
+		"restarted without its data":           {},
+		"started from an old copy of its data": {HardState: HardState{Term: 1}},
+	} {
+		var log strings.Builder
+		s := soloFrom(t, Settings{Log: slog.New(slog.NewTextHandler(&log, nil))}, saved)
+		forgotten := core.RequestID{Node: "n2", Seq: 5 * ticketsPerRun}
+		s.extend(1, Entry{Request: forgotten}).take()
+		if !strings.Contains(log.String(), "this node has "+want) {
+			t.Errorf("want %q in\n%s", want, &log)
 		}
 	}
 }
