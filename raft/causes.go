@@ -18,7 +18,8 @@ type causes struct {
 
 	// The message that the core is handling, or has handled last.
 	sender     NodeID
-	isTransfer bool // the sender campaigns at its leader's request
+	isWanted   bool // the sender campaigns at its leader's request
+	lostQuorum bool // that leader had lost its majority
 
 	// silentSince is the time of the leader's last heartbeat, or else the start of the role. The
 	// core's HeardAt would not do, because Lost and setTimeouts move it.
@@ -36,7 +37,8 @@ const causeStart = "start of the node"
 func (r *replica) recordMessage(m *Message) {
 	c := &r.causes
 	c.sender = m.From
-	c.isTransfer = m.Wanted
+	c.isWanted = m.Wanted
+	c.lostQuorum = m.LostQuorum
 	switch m.Body.(type) {
 	case core.AppendRequest, InstallSnapshot:
 		if m.Term == r.Term {
@@ -68,6 +70,8 @@ func (r *replica) electionCause(by initiator) string {
 	switch {
 	case by == byLeader:
 		return fmt.Sprintf("leadership transfer from %s", leader)
+	case by == byFormerLeader:
+		return fmt.Sprintf("the leader %s has stepped down for lack of a majority", leader)
 	case c.isFirstRole:
 		return fmt.Sprintf("no leader known for %d ms since the start", silence)
 	case leader == "":
@@ -113,7 +117,9 @@ func (r *replica) roleCause() string {
 		return "votes from a majority"
 	case leader != "":
 		return fmt.Sprintf("heartbeat from the leader %s", leader)
-	case c.isTransfer:
+	case c.lostQuorum:
+		return fmt.Sprintf("higher term from %s, the successor of a leader without a majority", c.sender)
+	case c.isWanted:
 		return fmt.Sprintf("higher term from %s, the target of a leadership transfer", c.sender)
 	}
 	return fmt.Sprintf("higher term from %s", c.sender)

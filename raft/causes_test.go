@@ -59,6 +59,10 @@ func TestCauseOfEachRole(t *testing.T) {
 			soloFollower, func(s *solo) { s.receive("n1", TimeoutNow{}) },
 			"candidate: leadership transfer from n1",
 		},
+		{
+			soloFollower, func(s *solo) { s.receive("n1", TimeoutNow{LostQuorum: true}) },
+			"candidate: the leader n1 has stepped down for lack of a majority",
+		},
 		{soloLeader, func(*solo) {}, "leader: votes from a majority"},
 		{
 			soloLeader, func(s *solo) { s.receiveIn(3, "n3", core.StaleReply{}) },
@@ -69,6 +73,11 @@ func TestCauseOfEachRole(t *testing.T) {
 			m.Term, m.Wanted = 3, true
 			s.deliver(m)
 		}, "follower: higher term from n3, the target of a leadership transfer"},
+		{soloFollower, func(s *solo) {
+			m := s.message("n3", core.VoteRequest{LastIndex: 2, LastTerm: 2})
+			m.Term, m.Wanted, m.LostQuorum = 3, true, true
+			s.deliver(m)
+		}, "follower: higher term from n3, the successor of a leader without a majority"},
 		{
 			soloLeader, func(s *solo) { s.wait(time.Second) },
 			"follower: no reply from a majority for 1000 ms",

@@ -6,6 +6,7 @@ import (
 	"io"
 	"log/slog"
 	"math/rand/v2"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -132,4 +133,59 @@ func TestLogsExplainAFailover(t *testing.T) {
 			}
 		}
 	})
+}
+
+// When the leader can send but not receive, no line speaks of a transfer.
+func TestLogsExplainTheSuccessorOfADeafLeader(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		log := &syncBuffer{}
+		c := newCluster(t, 5*time.Millisecond, five...)
+		c.logs = log
+		c.launch(Options{Seed: 1})
+		time.Sleep(2 * time.Second)
+		c.cutAll(func(_, to int) bool { return to == 0 })
+		time.Sleep(2 * time.Second)
+		c.close()
+
+		text := log.text.String()
+		for _, want := range []string{
+			"the leader n1 has stepped down for lack of a majority",
+			"the successor of a leader without a majority",
+		} {
+			if !strings.Contains(text, want) || strings.Contains(text, "transfer") {
+				t.Errorf("want %q, and no transfer, in\n%s", want, text)
+			}
+		}
+	})
+}
+
+// A node that has restarted without its data names the flag only if it was not given that flag.
+func TestLogsExplainARestartWithoutData(t *testing.T) {
+	for want, hasDir := range map[string]bool{
+		`this node has no data directory, .* pass --data-dir DIR/{node}"`: false,
+		`this node has restarted without its data, .* add an empty node"`: true,
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			withNewDir := func() (o Options) {
+				if hasDir {
+					o.DataDir = filepath.Join(t.TempDir(), "{node}")
+				}
+				return o
+			}
+			log := &syncBuffer{}
+			c := newCluster(t, 5*time.Millisecond, three...)
+			c.logs = log
+			c.launch(withNewDir())
+			c.want("write_ok", "n2", "write", `"key":1,"value":1`)
+			c.restart("n2", withNewDir())
+			c.initNode("n2", three)
+			time.Sleep(2 * time.Second)
+			c.close()
+
+			text := log.text.String()
+			if !regexp.MustCompile(want).MatchString(text) || strings.Contains(text, "old copy") {
+				t.Errorf("want %s, and no old copy, in\n%s", want, text)
+			}
+		})
+	}
 }

@@ -45,6 +45,8 @@ type receipt struct {
 	term raft.Term
 	kind string
 	at   time.Duration
+
+	lostQuorum bool // of a TimeoutNow
 }
 
 func (r receipt) isHeartbeat() bool {
@@ -68,10 +70,11 @@ type observer struct {
 	counts  map[string]int // of the lines, by cause
 }
 
-// target is a node that has received TimeoutNow in a term.
+// target is a node that has received a kind of TimeoutNow in a term.
 type target struct {
-	id   raft.NodeID
-	term raft.Term
+	id         raft.NodeID
+	term       raft.Term
+	lostQuorum bool
 }
 
 const (
@@ -113,9 +116,10 @@ func (o *observer) recordEvent(line string) {
 		r := receipt{from: raft.NodeID(from), at: o.now(n.id)}
 		_, _ = fmt.Sscanf(words[4], "%d:", &r.term)
 		r.kind, _, _ = strings.Cut(words[5], "{")
+		r.lostQuorum = strings.HasPrefix(words[5], "TimeoutNow{LostQuorum:true}")
 		n.receipts = append(n.receipts, r)
 		if r.kind == "TimeoutNow" {
-			o.targets[target{n.id, r.term}] = true
+			o.targets[target{n.id, r.term, r.lostQuorum}] = true
 		}
 	case strings.HasSuffix(line, "has exited"): // n1 is notified that n2 has exited
 		o.exited[[2]raft.NodeID{raft.NodeID(words[0]), raft.NodeID(words[4])}] = true
@@ -188,11 +192,15 @@ func (o *observer) isTrue(n *observed, line roleLine) bool {
 	if line.leader != "" {
 		return input.isHeartbeat() && line.cause == "heartbeat from the leader "+string(input.from)
 	}
-	cause, isTransfer := strings.CutSuffix(line.cause, ", the target of a leadership transfer")
-	if isTransfer && !o.targets[target{input.from, input.term - 1}] {
-		return false
+	switch strings.TrimPrefix(line.cause, "higher term from "+string(input.from)) {
+	case "":
+		return line.cause != ""
+	case ", the target of a leadership transfer":
+		return o.targets[target{input.from, input.term - 1, false}]
+	case ", the successor of a leader without a majority":
+		return o.targets[target{input.from, input.term - 1, true}]
 	}
-	return cause == "higher term from "+string(input.from)
+	return false
 }
 
 // electionCauses returns the causes that are true of a node that campaigns at a time.
@@ -207,6 +215,9 @@ func (o *observer) electionCauses(n *observed, before roleLine, now time.Duratio
 	}
 	input := n.receipts[len(n.receipts)-1]
 	if input.kind == "TimeoutNow" && input.at == now && input.from == leader {
+		if input.lostQuorum {
+			return []string{fmt.Sprintf("the leader %s has stepped down for lack of a majority", leader)}
+		}
 		return []string{fmt.Sprintf("leadership transfer from %s", leader)}
 	}
 	for _, r := range n.receipts {

@@ -106,7 +106,7 @@ func (c *Cluster[C, R]) checkBody(m claim) {
 			c.checkVote(m)
 		}
 	case raft.TimeoutNow:
-		c.checkTimeoutNow(m)
+		c.checkTimeoutNow(m, body)
 	case core.AppendRequest:
 		c.checkAppend(m, body)
 	case core.AppendReply:

@@ -107,7 +107,7 @@ func (c *Cluster[C, R]) checkPromise(m claim) {
 }
 
 // checkPromiseIsKept checks that a node does not vote while it is bound, even after a restart. The
-// exception is the target of a transfer.
+// exception is a successor that the last leader has named.
 func (c *Cluster[C, R]) checkPromiseIsKept(m claim, candidate raft.NodeID) {
 	bound := c.claims.bound[m.From]
 	left := bound.until - c.nodes[m.From].clock.localTime(c.now)
@@ -116,7 +116,7 @@ func (c *Cluster[C, R]) checkPromiseIsKept(m claim, candidate raft.NodeID) {
 	}
 }
 
-// checkLease checks that a lease ends before the promises of a quorum do, and with a transfer.
+// checkLease checks that a lease ends before the promises of a quorum do, and before TimeoutNow.
 func (c *Cluster[C, R]) checkLease(v *raft.View) {
 	const rule = "a lease rests on promises"
 	if v.LeasedUntil <= 0 {

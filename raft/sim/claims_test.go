@@ -87,6 +87,9 @@ var falseClaims = map[string]func(settled){
 		c.Propose("n1", 1, time.Second, func(Outcome[int]) {})
 		c.says("n1", "n2", raft.TimeoutNow{})
 	},
+	"a leader without a majority has stepped down": func(c settled) {
+		c.says("n1", "n2", raft.TimeoutNow{LostQuorum: true})
+	},
 	"a read index covers what is committed": func(c settled) {
 		c.says("n2", "n3", raft.ReadRequest{Round: 9})
 		c.says("n3", "n2", raft.ReadReply{Round: 9, Index: 1})
@@ -140,5 +143,23 @@ func TestFalseClaimsAreRefuted(t *testing.T) {
 		if lie(c); c.violation == nil || c.violation.Rule != rule {
 			t.Errorf("%s: got %v", rule, c.Err())
 		}
+	}
+}
+
+// A step-down is no excuse for a transfer to a node that lacks entries.
+func TestTransferNeedsTheLogAfterAStepDownToo(t *testing.T) {
+	c := settled{newCluster(3)}
+	if err := c.Run(time.Second); err != nil {
+		t.Fatal(err)
+	}
+	c.Crash("n2")
+	c.Crash("n3")
+	c.Propose("n1", 1, time.Second, func(Outcome[int]) {})
+	if err := c.Run(5 * time.Second); err != nil || c.Node("n1").Status().Role == raft.Leader {
+		t.Fatalf("n1 should have stepped down without a violation: %v", err)
+	}
+	c.says("n1", "n2", raft.TimeoutNow{})
+	if c.violation == nil || c.violation.Rule != "a successor has the log" {
+		t.Errorf("got %v", c.Err())
 	}
 }

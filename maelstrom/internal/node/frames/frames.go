@@ -27,8 +27,8 @@ var errMalformed = errors.New("the frame is malformed")
 // Append appends the frame of a message, and returns its type as raft/wire names it. The type is ""
 // if the message has no frame, and must be sent as JSON.
 func Append(to []byte, m raft.Message) (frame []byte, typ string) {
-	if m.Retiring {
-		return to, "" // frames have no such field; in JSON, earlier releases ignore it
+	if m.Retiring || m.LostQuorum {
+		return to, "" // frames have no such fields; in JSON, earlier releases ignore them
 	}
 	c := coder{bytes: to}
 	switch body := m.Body.(type) {

@@ -54,7 +54,7 @@ func examples() (all []raft.Message) {
 		fill(reflect.ValueOf(&full).Elem(), &next)
 		fill(fullBody, &next)
 		empty.Body, full.Body, full.From, full.To = body, fullBody.Interface(), "", ""
-		full.Retiring = false // see TestRetiringTravelsAsJSON
+		full.Retiring, full.LostQuorum = false, false // see TestLaterFieldsTravelAsJSON
 		all = append(all, empty, full)
 	}
 	return all
@@ -110,15 +110,16 @@ func TestOtherMessagesHaveNoFrame(t *testing.T) {
 	}
 }
 
-func TestRetiringTravelsAsJSON(t *testing.T) {
-	m := raft.Message{Retiring: true}
-	m.Body = core.AppendReply{Success: true}
-	if frame, typ := Append(nil, m); typ != "" {
-		t.Errorf("the message has the frame %q", frame)
-	}
-	text, _ := wire.AppendBody(nil, m, wire.JSONCommands)
-	if got, err := wire.ParseBody(text); err != nil || got != m {
-		t.Errorf("%s is read as %+v, %v", text, got, err)
+func TestLaterFieldsTravelAsJSON(t *testing.T) {
+	for _, m := range []raft.Message{{Retiring: true}, {LostQuorum: true}} {
+		m.Body = core.AppendReply{Success: true}
+		if frame, typ := Append(nil, m); typ != "" {
+			t.Errorf("the message has the frame %q", frame)
+		}
+		text, _ := wire.AppendBody(nil, m, wire.JSONCommands)
+		if got, err := wire.ParseBody(text); err != nil || got != m {
+			t.Errorf("%s is read as %+v, %v", text, got, err)
+		}
 	}
 }
 

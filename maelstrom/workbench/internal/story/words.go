@@ -26,7 +26,7 @@ var nativeWords = map[string]struct{ noun, predicate, preposition string }{
 	"propose":       {"forwarded request", "forwards a request", "to"},
 	"read_index":    {"request to confirm term TERM", "asks for a confirmation", "from"},
 	"read_index_ok": {"confirmation of term TERM", "confirms term TERM", ""},
-	"timeout_now":   {"order to campaign", "transfers its leadership", "to"},
+	"timeout_now":   {"order to campaign", "offers its leadership", "to"},
 }
 
 func withTerm(text string, m raftmsg.Message) string {
