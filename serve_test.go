@@ -292,7 +292,7 @@ func checkMetrics(t *testing.T, nodes ...string) {
 			t.Errorf("no node has what the dashboard asks for: %s", name)
 		}
 	}
-	manual := readFile(t, "docs/reference/metrics.md")
+	manual := readFile(t, "docs/cluster/reference/metrics.md")
 	rows := regexp.MustCompile("(?m)^\\| `(maelraft_\\w+)` \\| (.*) \\|$")
 	for _, row := range rows.FindAllStringSubmatch(manual, -1) {
 		if shown[row[1]] != row[2] {

@@ -5,8 +5,8 @@
 // one of the built-in services, by default lin-kv.
 //
 // This package has options, wiring, and in cmd_*.go the operator's commands.
-// docs/architecture.md follows a request through the packages below it, and
-// docs/reference/protocol.md describes the requests and their limits.
+// docs/develop/architecture.md follows a request through the packages below it, and
+// docs/cluster/reference/protocol.md describes the requests and their limits.
 //
 // Package systemtest has the tests of whole nodes and clusters.
 package maelstrom

@@ -8,7 +8,8 @@ import (
 )
 
 // Each line about the node's role says what has caused the change, so that a reader can connect an
-// election to a fault. No rule of Raft reads this state. docs/monitoring.md lists the causes.
+// election to a fault. No rule of Raft reads this state. docs/cluster/monitoring.md lists the
+// causes.
 //
 // The node decides on a change in two places, which state their cause: campaign and stepDown. The
 // core makes all other changes while it handles a message, so their cause is that message.

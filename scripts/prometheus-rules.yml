@@ -1,5 +1,5 @@
-# Alerts for clusters of maelraft serve; see docs/monitoring.md. Each cluster is one job, which
-# scrapes each node. "promtool test rules scripts/deploy/testdata/alerts.yml" tests this file.
+# Alerts for clusters of maelraft serve; see docs/cluster/monitoring.md. Each cluster is one job,
+# which scrapes each node. "promtool test rules scripts/deploy/testdata/alerts.yml" tests this file.
 # The rules are for a scrape_interval from 15 to 60 s, and the same evaluation_interval.
 groups:
   - name: maelraft
@@ -84,7 +84,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The disk of {{ $labels.instance }} has a problem: {{ $labels.trouble }}."
-          description: maelraft status has the cause; see docs/troubleshooting.md.
+          description: maelraft status has the cause; see docs/cluster/troubleshooting.md.
 
       - alert: MaelraftSnapshotFailing
         expr: maelraft_snapshot_failing == 1
@@ -100,7 +100,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The members of {{ $labels.job }} have different states."
-          description: Restart no node; see docs/troubleshooting.md.
+          description: Restart no node; see docs/cluster/troubleshooting.md.
 
       - alert: MaelraftStateNearLimit
         expr: max by (job) (maelraft_state_bytes / (maelraft_state_limit_bytes > 0)) >= 0.8

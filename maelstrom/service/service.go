@@ -1,7 +1,8 @@
 // Package service describes a replicated service: a deterministic state machine, and the requests
 // that it answers. maelstrom.Main runs a Service as a Maelstrom node or as a durable cluster.
-// docs/services.md has a complete program, and package servicetest tests a Service. The built-in
-// workloads in maelstrom/internal/node/builtin are services too, and pncounter.go is the simplest.
+// docs/library/services.md has a complete program, and package servicetest tests a Service. The
+// built-in workloads in maelstrom/internal/node/builtin are services too, and pncounter.go is the
+// simplest.
 //
 // # Snapshots of zero bytes
 //
@@ -81,7 +82,7 @@ type Kind int
 // The kinds of requests.
 const (
 	// Write goes through the Raft log to Apply. A retry with the same client name and msg_id is not
-	// executed again, within the limits in docs/reference/protocol.md.
+	// executed again, within the limits in docs/cluster/reference/protocol.md.
 	Write Kind = iota + 1
 	// Read goes to Query, on a state that includes every write acknowledged before it began.
 	Read

@@ -29,7 +29,8 @@ func runQueueProgram(args ...string) ([]byte, error) {
 
 // Name a test of restore or rescue with that word: make race selects them by it, without -short.
 
-// The test follows "Recover from the loss of a majority" in docs/backup.md, with a user's service.
+// The test follows "Recover from the loss of a majority" in docs/cluster/backup.md, with a user's
+// service.
 func TestRestoreAfterTheLossOfAMajority(t *testing.T) {
 	short.Skip(t, "runs several clusters in real time")
 	t.Parallel()

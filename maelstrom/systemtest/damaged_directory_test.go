@@ -95,7 +95,7 @@ func (s *site) judgeStart(o transport.Options, name string, d damage, state stri
 	return ""
 }
 
-// The test follows "The cluster has lost acknowledged writes" in docs/troubleshooting.md.
+// The test follows "The cluster has lost acknowledged writes" in docs/cluster/troubleshooting.md.
 func TestRescueOfLostWrites(t *testing.T) {
 	short.Skip(t, "runs several clusters in real time")
 	t.Parallel()

@@ -1,5 +1,6 @@
 // Package transport runs Maelstrom nodes as a real cluster: it carries their messages between
-// machines over TCP, and serves clients over HTTP. docs/cluster.md is the operator's manual.
+// machines over TCP, and serves clients over HTTP. docs/cluster/cluster.md is the operator's
+// manual.
 //
 //	curl ──HTTP──► transport ◄══ lines, TCP ══► transport ◄──HTTP── curl
 //	                  ▲ │                          ▲ │

@@ -129,7 +129,7 @@ func (r *Remote) Timeout() time.Duration {
 // reopens if it has broken.
 //
 // Each call is a new request, whatever its msg_id, so a write that is sent again may be executed
-// twice. A client that retries needs a name; docs/cluster.md has one.
+// twice. A client that retries needs a name; docs/cluster/cluster.md has one.
 func (r *Remote) Ask(ctx context.Context, body []byte) (answer []byte) {
 	request, err := httpapi.ParseRequest(body)
 	if err != nil {

@@ -80,7 +80,7 @@ func (s *services) disable(err error) {
 	s.mesh.Leave()
 	s.reason.Store(err.Error())
 	s.log.Error("the services are unavailable, and the program goes on; "+
-		"see docs/troubleshooting.md", "error", err)
+		"see docs/cluster/troubleshooting.md", "error", err)
 }
 
 // whyUnavailable returns the error of disable, or the failure of the running node, or "". The

@@ -111,7 +111,7 @@ func (c textChecker) checkPrefixes(h *drawnHistory, s spelling) {
 }
 
 // unnoticedCuts returns the rules that a prefix may break if nothing shows the cut. They are the
-// exceptions in docs/reference/histories.md.
+// exceptions in docs/bench/reference/histories.md.
 func unnoticedCuts(h *drawnHistory) []string {
 	switch {
 	case h.origin == fromJepsen:

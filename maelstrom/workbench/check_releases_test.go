@@ -22,7 +22,7 @@ var releasedPrograms = flag.String("releases", "", "compare check with these bin
 // exitCodesByRank lists the exit codes of check, from the best one for a legal history.
 var exitCodesByRank = []int{ExitValid, ExitUnknown, ExitInvalid, ExitBadArguments}
 
-// Each workload gets 200 legal histories, in the forms of docs/reference/histories.md.
+// Each workload gets 200 legal histories, in the forms of docs/bench/reference/histories.md.
 func TestNoLegalHistoryFaresWorseThanInARelease(t *testing.T) {
 	if *releasedPrograms == "" {
 		t.Skip("it needs the flag -releases")

@@ -24,7 +24,7 @@ import (
 const maelstromName = "maelstrom"
 
 // MaelstromCommands is the command line of the binary under the name maelstrom, where it replaces
-// the official tool. docs/reference/maelstrom.md lists what differs.
+// the official tool. docs/bench/reference/maelstrom.md lists what differs.
 type MaelstromCommands struct {
 	Test  maelstromTest `cmd:"" help:"Test a node program." exit:"0 valid, 1 invalid, 2 unknown, 254 bad arguments, 255 no verdict"`
 	Serve BrowseCommand `cmd:"" help:"List the stored runs in a browser, with their verdicts and reports." exit:"0 stopped by a signal, 254 bad arguments, 255 cannot listen"`

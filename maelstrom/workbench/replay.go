@@ -25,7 +25,7 @@ type ReplayCommand struct {
 	Bin       string        `help:"Node program to run. Without it, the built-in node runs." placeholder:"PATH"`
 	DataFlag  string        `help:"Give each node a data directory through this flag. If the schedule was made with directories, the default is --data-dir." placeholder:"FLAG"`
 	Debug     string        `help:"Debug one node, without any timeout, and show its stderr. With a name such as n2, wait after each start of the node, so that you can attach to its process. With 'n2=COMMAND', put COMMAND before the node's command line." placeholder:"NODE"`
-	RaftNames string        `help:"What the nodes' own names for Raft's types and fields mean, for example ballot=request_vote,epoch=term. The bench prints a draft if it cannot read a message (docs/scenarios.md)." placeholder:"MAP"`
+	RaftNames string        `help:"What the nodes' own names for Raft's types and fields mean, for example ballot=request_vote,epoch=term. The bench prints a draft if it cannot read a message (docs/course/scenarios.md)." placeholder:"MAP"`
 	Output    virtualOutput `embed:""`
 	NodeArgs  []string      `help:"Arguments for the nodes, after --." arg:"" optional:"" name:"node-args"`
 }

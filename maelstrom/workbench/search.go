@@ -25,7 +25,7 @@ type SearchCommand struct {
 	DataFlag   string        `help:"Give each node a data directory through this flag, for example --data-flag=--data-dir. Without it, no node of --bin is restarted." placeholder:"FLAG"`
 	Seed       uint64        `help:"Seed for the schedules. The seed is printed and stored. Default: a random one, as with 0." default:"0"`
 	Clusters   int           `help:"Number of clusters to play, unless one breaks a rule. Default: 2000." default:"0" placeholder:"N"`
-	RaftNames  string        `help:"What the nodes' own names for Raft's types and fields mean, for example ballot=request_vote,epoch=term. The bench prints a draft if it cannot read a message (docs/scenarios.md)." placeholder:"MAP"`
+	RaftNames  string        `help:"What the nodes' own names for Raft's types and fields mean, for example ballot=request_vote,epoch=term. The bench prints a draft if it cannot read a message (docs/course/scenarios.md)." placeholder:"MAP"`
 	ClockDrift string        `help:"Make some nodes' clocks run this much faster than the others, for example 30%, to test a lease. At 100% they run twice as fast. The schedule stores the speeds. Default: no drift." placeholder:"PERCENT"`
 	Output     virtualOutput `embed:""`
 	NodeArgs   []string      `help:"Arguments for the nodes, after --." arg:"" optional:"" name:"node-args"`
@@ -35,7 +35,7 @@ type SearchCommand struct {
 func (SearchCommand) Help() string {
 	return fmt.Sprintf("A search plays %d clusters, each of them one short trial. A few more "+
 		"follow if the nodes repeat forwarded requests. The program must support virtual time, "+
-		"as the starters of 'maelraft new' do (docs/virtual-time.md). For example:\n\n"+
+		"as the starters of 'maelraft new' do (docs/course/virtual-time.md). For example:\n\n"+
 		"  maelraft search --bin mine/node.py --data-flag=--data-dir", search.DefaultClusters)
 }
 

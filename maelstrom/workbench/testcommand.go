@@ -20,7 +20,7 @@ import (
 type TestCommand struct {
 	Challenge string `help:"Run a Gossip Glomers challenge, 1 to 6c, or all of them: with its options unless others are given, and with a line for each of its targets. A test with partitions ends with one more, which outlasts the load. Challenge 4 ends with a stale seq-kv, and 6b and 6c end with a test for dirty writes. raft runs the graded Raft course, and a name such as raft-election one stage; see 'maelraft help raft'." placeholder:"NAME"`
 	JSON      bool   `name:"json" help:"Print the result as one JSON document on stdout, for CI and autograders, and all other output on stderr."`
-	Seeds     string `help:"Run a campaign: one test for each seed of a range such as 1..100, then a summary with a command to repeat each failure (docs/campaigns.md)." placeholder:"A..B"`
+	Seeds     string `help:"Run a campaign: one test for each seed of a range such as 1..100, then a summary with a command to repeat each failure (docs/bench/campaigns.md)." placeholder:"A..B"`
 	Parallel  int    `help:"With --seeds: number of tests to run at a time." default:"1" placeholder:"N"`
 	Options   `embed:""`
 	parserHooks

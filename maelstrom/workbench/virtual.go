@@ -34,7 +34,7 @@ type virtualOutput struct {
 	Quiet bool   `help:"Print only the verdict line."`
 }
 
-// virtualSummary is the document that --json prints. docs/reference/json.md describes it.
+// virtualSummary is the document that --json prints. docs/bench/reference/json.md describes it.
 type virtualSummary struct {
 	Verdict  checker.Verdict `json:"verdict"`
 	ExitCode int             `json:"exit_code"`

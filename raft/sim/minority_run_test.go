@@ -128,7 +128,7 @@ func (t *trial) nextRequest() {
 
 // writeLarge submits a large command. A leader on a thin link gets it from a client of its own: if
 // a follower forwards it, no node can tell which end of that link is thin
-// (docs/reference/protocol.md).
+// (docs/cluster/reference/protocol.md).
 func (t *trial) writeLarge(id raft.NodeID) {
 	leader := t.Leader()
 	if i := slices.Index(t.minority, leader); i >= 0 && t.faults[i].Bandwidth > 0 {

@@ -1,4 +1,4 @@
-# Build from the top of the repository; see docs/deploy.md:
+# Build from the top of the repository; see docs/cluster/deploy.md:
 #
 #   docker build -f scripts/deploy/Dockerfile -t maelraft:local .
 

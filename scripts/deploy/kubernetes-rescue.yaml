@@ -1,4 +1,5 @@
-# Mounts the volume of the stopped pod SURVIVOR read-only, for kubectl exec; see docs/deploy.md.
+# Mounts the volume of the stopped pod SURVIVOR read-only, for kubectl exec; see
+# docs/cluster/deploy.md.
 
 apiVersion: v1
 kind: Pod

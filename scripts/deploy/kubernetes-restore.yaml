@@ -1,4 +1,4 @@
-# Restores the backup on the pod's stdin to a new volume for maelraft-0; see docs/deploy.md.
+# Restores the backup on the pod's stdin to a new volume for maelraft-0; see docs/cluster/deploy.md.
 
 # The StatefulSet uses an existing claim of this name.
 apiVersion: v1

@@ -1,5 +1,6 @@
 # A cluster of three nodes. It needs the Secret maelraft-certs, and the ConfigMap maelraft, which
-# says whether an empty pod starts a new cluster or joins the running one; see docs/deploy.md.
+# says whether an empty pod starts a new cluster or joins the running one; see
+# docs/cluster/deploy.md.
 
 # The names of the pods. They must resolve before the pods are ready, which needs a majority.
 apiVersion: v1
@@ -47,7 +48,7 @@ spec:
   # No pod is ready alone, so the first one must not hold up the others.
   podManagementPolicy: Parallel
   # With that policy, a rolling update may delete a ready pod while another one is down, which costs
-  # the quorum. So pods are restarted by hand; see docs/deploy.md.
+  # the quorum. So pods are restarted by hand; see docs/cluster/deploy.md.
   updateStrategy:
     type: OnDelete
     rollingUpdate: null # clears the default in an existing StatefulSet

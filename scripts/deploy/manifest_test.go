@@ -138,17 +138,17 @@ func TestStoppingPodOutlastsTheDNSCache(t *testing.T) {
 	if sleep < dnsCache+reconnect {
 		t.Errorf("preStop sleeps %d s, want at least %d s", sleep, dnsCache+reconnect)
 	}
-	if !strings.Contains(readFile(t, root+"/docs/deploy.md"), fmt.Sprintf("another %d s", sleep)) {
-		t.Errorf("docs/deploy.md does not say that a pod serves for another %d s", sleep)
+	if !strings.Contains(readFile(t, root+"/docs/cluster/deploy.md"), fmt.Sprintf("another %d s", sleep)) {
+		t.Errorf("docs/cluster/deploy.md does not say that a pod serves for another %d s", sleep)
 	}
 }
 
 func TestEveryRecipeWaitsForTheLongestStop(t *testing.T) {
-	const longestStop = 46 // seconds; see docs/reference/serve.md
+	const longestStop = 46 // seconds; see docs/cluster/reference/serve.md
 	unit, _ := strconv.Atoi(readSettings(t, "maelraft.service")["TimeoutStopSec"])
 	spec := readManifest(t, "kubernetes.yaml")["StatefulSet/maelraft"].Spec.Template.Spec
 	pod := spec.GracePeriod - spec.Containers[0].Lifecycle.PreStop.Sleep.Seconds
-	flag := regexp.MustCompile(`--stop-timeout \d+`).FindString(readFile(t, root+"/docs/deploy.md"))
+	flag := regexp.MustCompile(`--stop-timeout \d+`).FindString(readFile(t, root+"/docs/cluster/deploy.md"))
 	docker, _ := strconv.Atoi(strings.TrimPrefix(flag, "--stop-timeout "))
 	if min(unit, pod, docker) <= longestStop {
 		t.Errorf("systemd waits %d s, Kubernetes %d s, and Docker %d s", unit, pod, docker)

@@ -12,14 +12,14 @@ import (
 
 // blocksOf returns the blocks of commands under a heading of the manual.
 func blocksOf(t *testing.T, heading string) (blocks []string) {
-	_, section, _ := strings.Cut(readFile(t, root+"/docs/deploy.md"), "### "+heading+"\n")
+	_, section, _ := strings.Cut(readFile(t, root+"/docs/cluster/deploy.md"), "### "+heading+"\n")
 	section, _, _ = strings.Cut(section, "\n##")
 	for _, rest := range strings.Split(section, "```sh\n")[1:] {
 		block, _, _ := strings.Cut(rest, "```")
 		blocks = append(blocks, strings.ReplaceAll(block, "\\\n", ""))
 	}
 	if blocks == nil {
-		t.Fatalf("docs/deploy.md has no commands under %q", heading)
+		t.Fatalf("docs/cluster/deploy.md has no commands under %q", heading)
 	}
 	return blocks
 }

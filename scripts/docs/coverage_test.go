@@ -23,10 +23,10 @@ func TestTroubleshootingHasEveryAlertAndCapitalizedLogLine(t *testing.T) {
 	if len(alerts) == 0 || len(lines) == 0 {
 		t.Fatalf("found %d alerts and %d log lines", len(alerts), len(lines))
 	}
-	page := readFile(t, root, "docs/troubleshooting.md")
+	page := readFile(t, root, "docs/cluster/troubleshooting.md")
 	for _, m := range slices.Concat(alerts, lines) {
 		if !strings.Contains(page, "\n| `"+m[1]+"` |") {
-			t.Errorf("docs/troubleshooting.md has no row for %s", m[1])
+			t.Errorf("docs/cluster/troubleshooting.md has no row for %s", m[1])
 		}
 	}
 }
@@ -35,20 +35,20 @@ func TestEachPackageIsListedOrSaysThatItIsNotForUsers(t *testing.T) {
 	notice := regexp.MustCompile(`This package is for (maelraft's own use|readers)\.`)
 	listed := map[string]bool{}
 	row := regexp.MustCompile("(?m)^\\| `maelraft/([\\w/]+)` \\|")
-	for _, m := range row.FindAllStringSubmatch(readFile(t, root, "docs/library.md"), -1) {
+	for _, m := range row.FindAllStringSubmatch(readFile(t, root, "docs/library/library.md"), -1) {
 		listed[m[1]] = true
 	}
 	comments := packageComments(t)
 	for dir, comment := range comments {
 		first, _, _ := strings.Cut(comment, "\n\n")
 		if hasNotice := notice.MatchString(withoutLayout(first)); hasNotice == listed[dir] {
-			t.Errorf("%s: listed in docs/library.md: %v; its first paragraph has %q: %v",
+			t.Errorf("%s: listed in docs/library/library.md: %v; its first paragraph has %q: %v",
 				dir, listed[dir], notice, hasNotice)
 		}
 	}
 	for dir := range listed {
 		if _, exists := comments[dir]; !exists {
-			t.Errorf("docs/library.md lists %s, which is no importable package", dir)
+			t.Errorf("docs/library/library.md lists %s, which is no importable package", dir)
 		}
 	}
 }

@@ -16,5 +16,5 @@
 //   - sh, in the README: the blocks are run in order in one bash, in a fresh copy of the tree. A
 //     line that ends in & starts a server, and a later line must kill it and wait for it.
 //   - sh in other pages, text and all others: not checked here. Use sh for commands that need
-//     another machine or program. Package deploy runs most of those in docs/deploy.md.
+//     another machine or program. Package deploy runs most of those in docs/cluster/deploy.md.
 package docs

@@ -77,7 +77,7 @@ import "maelraft/raft"
 func main() { println(raft.Leader) }
 `, 0o644)
 	h.run(program, "go mod init mine")
-	h.follow(program, "docs/library.md")
+	h.follow(program, "docs/library/library.md")
 	h.run(program, "go run .")
 
 	tools := t.TempDir()

@@ -17,13 +17,14 @@ import (
 	"maelraft/scripts/rig"
 )
 
-// The queue of docs/services.md, built in another module, keeps its data when all nodes are killed.
+// The queue of docs/library/services.md, built in another module, keeps its data when all nodes are
+// killed.
 func TestExampleServiceSurvivesKill(t *testing.T) {
 	skipUnlessFull(t)
-	examples := parsePage(readFile(t, root, "docs/services.md")).tagged("go")
+	examples := parsePage(readFile(t, root, "docs/library/services.md")).tagged("go")
 	i := slices.IndexFunc(examples, func(s string) bool { return strings.Contains(s, "maelstrom.Main(") })
 	if i < 0 {
-		t.Fatal("docs/services.md has no program that calls maelstrom.Main")
+		t.Fatal("docs/library/services.md has no program that calls maelstrom.Main")
 	}
 	program, test := build(t, examples[i]), rig.NewTest(t)
 

@@ -10,17 +10,17 @@ type exception struct {
 var (
 	// majorityGone covers the writes after the backup from which the cluster is rebuilt.
 	majorityGone = &exception{
-		"a majority's disks are gone", "docs/backup.md",
+		"a majority's disks are gone", "docs/cluster/backup.md",
 		"If their data is gone, build a new cluster",
 	}
 	// rolledBack covers lost writes and a failed repair, until the next repair succeeds.
 	rolledBack = &exception{
-		"a rolled-back disk", "docs/troubleshooting.md",
+		"a rolled-back disk", "docs/cluster/troubleshooting.md",
 		"You start an old copy at the node's address, and it reaches only peers that have been down",
 	}
 	// loneFounder covers only the writes that the founder itself acknowledges.
 	loneFounder = &exception{
-		"a new sole founder that no member reaches", "docs/troubleshooting.md",
+		"a new sole founder that no member reaches", "docs/cluster/troubleshooting.md",
 		"If no other member reaches it in time, it starts a new, empty cluster",
 	}
 

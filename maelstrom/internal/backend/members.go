@@ -172,8 +172,8 @@ func (c Configuration) roleOf(name string) Role {
 
 // Requests about the membership. A "node" is a name, which stands for the member of that name, or
 // an ID with an incarnation, which stands only for itself. Each request may be repeated, and its
-// reply has a Configuration. docs/reference/protocol.md lists the errors: after 11, 13, 14 and 30,
-// and after 22 from promote, a later attempt may succeed.
+// reply has a Configuration. docs/cluster/reference/protocol.md lists the errors: after 11, 13, 14
+// and 30, and after 22 from promote, a later attempt may succeed.
 //
 // IDs and addresses need Cluster.MembersChanged. The node does not know which release its peers
 // run, so the front end must reject a request with an address while a member would drop it.

@@ -6,13 +6,14 @@ import "cmp"
 // a member, and without one any directory may have the last copy of some writes.
 const ReplaceAdvice = "replace the node if the other members are a majority: run 'maelraft " +
 	"member remove', and start it with --join and an empty directory. Otherwise keep all " +
-	"directories, and build a new cluster from the best one or from a backup (docs/backup.md)"
+	"directories, and build a new cluster from the best one or from a backup " +
+	"(docs/cluster/backup.md)"
 
 // NewNameAdvice is ReplaceAdvice for a node that cannot use --join: one under Maelstrom, or that of
 // the services of --bin.
 const NewNameAdvice = "remove the node if the other members are a majority, and add one with a " +
 	"new name and an empty directory. Otherwise keep all directories, and build a new cluster " +
-	"from the best one or from a backup (docs/backup.md)"
+	"from the best one or from a backup (docs/cluster/backup.md)"
 
 // Advice returns the way back for a member whose data cannot be used.
 func Advice(cannotJoin bool) string {

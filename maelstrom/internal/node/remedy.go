@@ -36,7 +36,7 @@ func (n *Node) remedy(cause error) string {
 	case errors.Is(cause, driver.ErrStorage) && isLogLost(cause):
 		advice := backend.Advice(n.cfg.CannotJoin || !n.cfg.IsDynamic())
 		return "A restart cannot bring the log back, and ends the process that may hold its last " +
-			"copy (docs/storage.md). Instead, " + advice
+			"copy (docs/cluster/storage.md). Instead, " + advice
 	case errors.Is(cause, driver.ErrStorage):
 		return "Repair the disk, and restart the node. If it then finds its log damaged, it names " +
 			"the way back"

@@ -1,5 +1,5 @@
 // Package servicetest tests a service before it runs. It finds the mistakes with which the replicas
-// of a cluster would differ, or lose state. docs/services.md has an example.
+// of a cluster would differ, or lose state. docs/library/services.md has an example.
 package servicetest
 
 import (

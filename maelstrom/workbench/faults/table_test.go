@@ -104,7 +104,7 @@ func checkEpisode(t *testing.T, e *episode, nodes []string) {
 
 func TestManualListsTheFaults(t *testing.T) {
 	t.Parallel()
-	page, err := os.ReadFile("../../../docs/faults.md")
+	page, err := os.ReadFile("../../../docs/bench/faults.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -115,7 +115,7 @@ func TestManualListsTheFaults(t *testing.T) {
 		listed = append(listed, row[1])
 	}
 	if !slices.Equal(listed, Names) {
-		t.Errorf("docs/faults.md lists the faults\n%v, want\n%v", listed, Names)
+		t.Errorf("docs/bench/faults.md lists the faults\n%v, want\n%v", listed, Names)
 	}
 }
 

@@ -13,7 +13,7 @@ import (
 
 func TestManualsGradeBySearchRepeats(t *testing.T) {
 	short.Skip(t, "each search takes seconds")
-	manual, err := os.ReadFile("../../../docs/grading.md")
+	manual, err := os.ReadFile("../../../docs/course/grading.md")
 	recipe := regexp.MustCompile(`(?m)^maelraft (search .*) --bin `).FindSubmatch(manual)
 	if err != nil || recipe == nil {
 		t.Fatalf("the manual has no recipe: %v", err)

@@ -8,8 +8,8 @@ import (
 	"maelraft/raft/driver"
 )
 
-// drivers is a cluster of maelraft nodes, connected by channels as in docs/library.md. All settings
-// but the election timeout are the defaults.
+// drivers is a cluster of maelraft nodes, connected by channels as in docs/library/library.md. All
+// settings but the election timeout are the defaults.
 type drivers struct {
 	nodes   []*ourDriver
 	leader  *ourDriver

@@ -1,5 +1,5 @@
-// Package turns runs the node in virtual time, by the protocol of docs/reference/search.md: it
-// handles one input at a time, and ends each turn with the time of its next timer.
+// Package turns runs the node in virtual time, by the protocol of docs/course/reference/search.md:
+// it handles one input at a time, and ends each turn with the time of its next timer.
 package turns
 
 import (

@@ -145,7 +145,7 @@ func refused(reason, next string) error {
 func (c *Client) checkQuorum() string {
 	return "Check with " + c.command("status") +
 		" that a majority of the voters runs, and repeat this command. If the majority is lost " +
-		"for good, no change can succeed: build a new cluster (docs/backup.md)."
+		"for good, no change can succeed: build a new cluster (docs/cluster/backup.md)."
 }
 
 // command returns a quoted command line for the same cluster.

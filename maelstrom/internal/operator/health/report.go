@@ -19,7 +19,7 @@ const (
 const notReady = "not ready: "
 
 // Report is the output of status --json. Scripts depend on its fields, which
-// docs/reference/status.md lists: add new ones, but do not change these.
+// docs/cluster/reference/status.md lists: add new ones, but do not change these.
 type Report struct {
 	Cluster string `json:"cluster"`
 	Healthy bool   `json:"healthy"` // no node has a problem

@@ -1,5 +1,5 @@
 // Package limits counts and logs what a served node drops, refuses or closes for one of its limits.
-// docs/reference/serve.md has their values.
+// docs/cluster/reference/serve.md has their values.
 package limits
 
 import (

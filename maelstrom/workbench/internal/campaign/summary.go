@@ -9,7 +9,7 @@ import (
 	"maelraft/maelstrom/workbench/checker"
 )
 
-// Summary is the result of a campaign. Its JSON form is described in docs/reference/json.md.
+// Summary is the result of a campaign. Its JSON form is described in docs/bench/reference/json.md.
 type Summary struct {
 	Seeds    Seeds   `json:"seeds"`
 	Parallel int     `json:"parallel"`

@@ -18,11 +18,11 @@ const (
 		"only if it can check it. 'maelraft help raft-election' and " +
 		"'maelraft help raft-replication' show the messages that it needs."
 	hintUnsearched = "Nodes that opt into virtual time pass a stage only if they pass its " +
-		"search. docs/virtual-time.md says what that needs."
+		"search. docs/course/virtual-time.md says what that needs."
 	hintBegin = "The bench saw no leader, and each stage builds on the earlier ones. Begin with " +
 		"the first: 'maelraft help raft-election' has its assignment."
 	hintDeclined = "The search alone grades this stage, so the nodes must support virtual time. " +
-		"The starters of 'maelraft new' do, and docs/virtual-time.md says how to add it."
+		"The starters of 'maelraft new' do, and docs/course/virtual-time.md says how to add it."
 	hintNoSnapshot = "The bench needs a log that is compacted after 10 applied entries or fewer, " +
 		"and the message install_snapshot, as 'maelraft help raft-snapshots' shows."
 	hintNotInstalled = "The bench counts a snapshot when the follower then accepts an " +

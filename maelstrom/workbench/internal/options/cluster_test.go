@@ -10,7 +10,7 @@ import (
 
 func TestManualListsTheRemoteFaults(t *testing.T) {
 	t.Parallel()
-	page, err := os.ReadFile("../../../../docs/testing.md")
+	page, err := os.ReadFile("../../../../docs/bench/testing.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -21,6 +21,6 @@ func TestManualListsTheRemoteFaults(t *testing.T) {
 		listed = append(listed, name[1])
 	}
 	if !slices.Equal(listed, remoteFaults) {
-		t.Errorf("docs/testing.md lists for --cluster\n%v, want\n%v", listed, remoteFaults)
+		t.Errorf("docs/bench/testing.md lists for --cluster\n%v, want\n%v", listed, remoteFaults)
 	}
 }

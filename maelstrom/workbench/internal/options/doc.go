@@ -4,5 +4,5 @@
 // [Request.Resolve] validates it, reads its files, and returns a [spec.Test].
 //
 // [NewRequest], [ValidateOptions], [Flags.Redirect] and [Flags.KeepParsedPlan] serve only the
-// public type workbench.Options. docs/architecture.md says how to add a flag.
+// public type workbench.Options. docs/develop/architecture.md says how to add a flag.
 package options

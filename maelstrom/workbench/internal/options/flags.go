@@ -60,9 +60,9 @@ type Flags struct {
 	//
 	// A pipe can be read only once, so Validate and Kills leave it to Run, which refuses a wrong
 	// plan. Run also refuses an empty pipe, such as one that an earlier call has read.
-	NemesisPlan string `help:"Inject the faults of a file, with lines such as '3s 6s partition leader' or '0s end loss 5%' (docs/faults.md). A plan can also have 'wipe n0' and 'slow-disk n0 200ms'. Without --time-limit, the test lasts long enough for them. A test with --nemesis stores its faults in this form, as faults.txt." placeholder:"FILE" json:",omitempty"`
+	NemesisPlan string `help:"Inject the faults of a file, with lines such as '3s 6s partition leader' or '0s end loss 5%' (docs/bench/faults.md). A plan can also have 'wipe n0' and 'slow-disk n0 200ms'. Without --time-limit, the test lasts long enough for them. A test with --nemesis stores its faults in this form, as faults.txt." placeholder:"FILE" json:",omitempty"`
 	// Scenario is a comma-separated list of scenarios, or "all". They replace the random load.
-	Scenario string `help:"Instead of a random load, steer a Raft into situations that test its rules: all, or a list such as split-vote,figure-8 (docs/scenarios.md). Changes the defaults to 6 nodes and a --time-limit of 55; the test ends when the scenarios are done." placeholder:"LIST"`
+	Scenario string `help:"Instead of a random load, steer a Raft into situations that test its rules: all, or a list such as split-vote,figure-8 (docs/course/scenarios.md). Changes the defaults to 6 nodes and a --time-limit of 55; the test ends when the scenarios are done." placeholder:"LIST"`
 	// Redeliver keeps some messages for a killed node.
 	Redeliver bool `help:"With kills: keep the oldest ten messages to a killed node, as Maelstrom does. They reach its new process, usually before init, replies to the old process included. Default: they are lost."`
 	// FinalReads reads every key at every node at the end of a lin-kv test.
@@ -70,7 +70,7 @@ type Flags struct {
 	// Raft makes violations of Raft's rules part of the verdict.
 	Raft bool `help:"Require the messages between nodes to obey the rules of Raft. Without this flag, violations are only warnings."`
 	// RaftNames maps the nodes' own names for the types and fields of Raft's messages.
-	RaftNames string `help:"What the nodes' own names for Raft's types and fields mean, for example ballot=request_vote,epoch=term. The bench prints a draft if it cannot read a message (docs/scenarios.md)." placeholder:"MAP" json:",omitempty"`
+	RaftNames string `help:"What the nodes' own names for Raft's types and fields mean, for example ballot=request_vote,epoch=term. The bench prints a draft if it cannot read a message (docs/course/scenarios.md)." placeholder:"MAP" json:",omitempty"`
 	// Availability is the minimum fraction of ok operations in a valid test; "total" means 1.
 	Availability string `help:"Minimum fraction of ok operations: a number from 0 to 1, or total. As in Maelstrom, a cas that does not match is not ok." placeholder:"SHARE"`
 	// MaxOutage is the time in seconds for which a connected majority must not stop serving writes.
@@ -93,7 +93,7 @@ type Flags struct {
 	LogNetSend bool `help:"Show every message on stderr when it is sent."`
 	LogNetRecv bool `help:"Show every message on stderr when it arrives."`
 	// MaelstromQuirks reproduces the behaviors of Maelstrom that can hide bugs, and makes the
-	// official verdict count. docs/reference/tests.md lists them.
+	// official verdict count. docs/bench/reference/tests.md lists them.
 	MaelstromQuirks bool `help:"Use Maelstrom's rules instead of the strict ones, even where they hide bugs: for example, an invalid line silences a node instead of failing the test, reads of null pass, and errors 20 and 22 are not checked."`
 	// NoServices makes a message to one of Maelstrom's services a protocol violation.
 	NoServices bool `help:"Turn off lin-kv, seq-kv, lww-kv and lin-tso: a message to one of these services makes the test invalid."`

@@ -23,7 +23,7 @@ type Case struct {
 	Legal bool
 	// Strict is the checker's answer.
 	Strict checker.Reading
-	// MayPass is set for an illegal history whose fault docs/reference/findings.md lists as
+	// MayPass is set for an illegal history whose fault docs/bench/reference/findings.md lists as
 	// invisible to the checker. The oracle decides that, not the checker.
 	MayPass bool
 	// Model names the consistency model, if the checker has several.

@@ -162,13 +162,13 @@ func TestTimeoutIsMeasuredFromTheLastHeartbeat(t *testing.T) {
 }
 
 func TestScenariosAreDocumented(t *testing.T) {
-	page, err := os.ReadFile("../../../../docs/reference/raft-checks.md")
+	page, err := os.ReadFile("../../../../docs/course/reference/raft-checks.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, name := range Names() {
 		if !strings.Contains(string(page), "| `"+name+"` |") {
-			t.Errorf("the table in docs/reference/raft-checks.md lacks %s", name)
+			t.Errorf("the table in docs/course/reference/raft-checks.md lacks %s", name)
 		}
 	}
 }

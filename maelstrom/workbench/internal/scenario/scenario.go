@@ -6,7 +6,7 @@
 // of the nodes, traffic.go applies a script's rules, cuts.go records the links that they cut,
 // script.go has the steps and the waits, pauses.go the pauses of lessons, blocks.go and nominate.go
 // the building blocks, and run.go the attempts. The other files are scenarios;
-// docs/reference/raft-checks.md describes them.
+// docs/course/reference/raft-checks.md describes them.
 package scenario
 
 import (

@@ -23,8 +23,8 @@ import (
 // Grades has the grade of each stage that a job has started.
 type Grades []Stage
 
-// document is what --json prints. docs/reference/json.md describes it; graders rely on the names of
-// its fields. Its lists are never null.
+// document is what --json prints. docs/bench/reference/json.md describes it; graders rely on the
+// names of its fields. Its lists are never null.
 type document struct {
 	Passed   bool    `json:"passed"`
 	ExitCode int     `json:"exit_code"`

@@ -166,4 +166,4 @@ func (c Caller) Fail(err error) {
 // MaelstromBanner is the first line of all output under the name maelstrom. Scripts that need the
 // official tool look for its first three words.
 const MaelstromBanner = "This is maelraft, not Jepsen's Maelstrom. " +
-	"Its docs/maelstrom.md lists what differs."
+	"Its docs/bench/maelstrom.md lists what differs."

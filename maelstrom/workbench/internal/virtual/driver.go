@@ -1,6 +1,6 @@
-// Package virtual runs node programs in virtual time, as docs/reference/search.md specifies it. A
-// cluster executes one action at a time and has no randomness, so a schedule of actions determines
-// every message of a deterministic node.
+// Package virtual runs node programs in virtual time, as docs/course/reference/search.md specifies
+// it. A cluster executes one action at a time and has no randomness, so a schedule of actions
+// determines every message of a deterministic node.
 //
 // A Driver owns the processes, a Cluster is one run on them, and a Schedule is its stored form.
 package virtual
@@ -138,7 +138,7 @@ func (d *Driver) describeStart(err error) error {
 	if !isExitOrHang {
 		return err
 	}
-	e.Text += "\nThat was its first input in virtual time (see docs/virtual-time.md)"
+	e.Text += "\nThat was its first input in virtual time (see docs/course/virtual-time.md)"
 	if d.hasDisks() {
 		e.Text += ", and it was started with " + d.config.DataFlag
 	}

@@ -5,7 +5,7 @@ The bench's tests grade this node. It is correct unless --bug plants one of the 
 Its messages are those of Maelstrom's Raft tutorial, and as there, index 1 of every log holds a
 placeholder of term 0. It has no pre-vote, no no-op entry and no snapshots. Reads go through the
 log, and a follower proxies requests to the leader. It also runs in virtual time, which
-docs/virtual-time.md specifies.
+docs/course/virtual-time.md specifies.
 """
 
 import argparse

@@ -10,7 +10,7 @@ import (
 
 // mayPass reports whether the checker may miss a violation of a model. That requires writes whose
 // order the history does not show, and no part of the history may be illegal without such writes.
-// docs/reference/findings.md lists these cases.
+// docs/bench/reference/findings.md lists these cases.
 func (s *sample) mayPass(model axioms) bool {
 	if !s.hidesOrder(model) {
 		return false
