@@ -10,7 +10,7 @@
 // To add a release:
 //
 //  1. Add its line to releases.txt, and its row to the table in docs/upgrading.md. The row
-//     links to its section in docs/releases.md.
+//     links to its section on that page.
 //  2. Run `make compat-record COMMIT=...`, which records its data, backups, flags and Go API.
 //  3. Run `make compat-behavior RELEASE=...`, and list its tests of internals as exceptions.
 //  4. Commit testdata/COMMIT/.

@@ -26,7 +26,7 @@ import (
 // backed up and restarted, gains a second member, and has its backup restored.
 //
 // No rule suits all of them, because some look alike to the node. A row with an outcome is a faulty
-// program that yields to a correct one, and docs/releases.md names it. Every other row
+// program that yields to a correct one, and docs/upgrading.md has its remedy. Every other row
 // must work.
 //
 // The traits are those of jobs. The steps are:
@@ -356,7 +356,7 @@ func TestZeroBytesMatrix(t *testing.T) {
 					if row.outcome == "" && err != nil {
 						t.Error(err)
 					} else if !strings.HasPrefix(fmt.Sprint(err), row.outcome) {
-						t.Errorf("got %v; docs/releases.md says: %s", err, row.outcome)
+						t.Errorf("got %v, want: %s", err, row.outcome)
 					}
 				})
 			})
