@@ -3,7 +3,7 @@ package raft
 import "maelraft/raft/core"
 
 // A witness is a voter that stores neither commands nor state. Two full nodes and a witness survive
-// the loss of any one of the three. A full node that the leader cannot reach counts as that loss:
+// the loss of any one of the three. A full node that is unreachable or behind counts as that loss:
 // only the leader has the commands that it commits with the witness meanwhile.
 //
 // A configuration has at most one witness among its voters. So with more than three voters, at

@@ -1,4 +1,4 @@
-# Once the repository is on GitHub, the official Maelstrom judges each push; see docs/node.md.
+# The official Maelstrom judges each push; docs/node.md describes the series.
 # The README's two commands also run on macOS.
 name: Maelstrom
 

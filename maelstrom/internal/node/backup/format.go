@@ -1,5 +1,5 @@
 // Package backup has the format of backups (format.go), stores one in a file (file.go), and makes a
-// data directory from one (restore.go). docs/cluster/reference/files.md describes the format.
+// data directory from one (restore.go). FORMAT.md describes the format.
 package backup
 
 import (
