@@ -101,7 +101,7 @@ func (n stoppedNode) unusable(allowRemoved bool) string {
 	case members.Witness(n.id):
 		return "a witness, which stores no state"
 	case n.lastIndex() == 0:
-		return "a node that was never added, or has never heard from a leader"
+		return "a node that was never added, or that no leader has ever reached"
 	case isKnown && !members.Member(n.id) && !allowRemoved:
 		return "a node that was removed or never added, and lacks the later writes " +
 			"(backup --offline accepts it with --allow-removed)"

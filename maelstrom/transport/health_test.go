@@ -43,7 +43,7 @@ func TestTable(t *testing.T) {
 		remotes[0].Status.Addresses["n3"], remotes[1].Status.Addresses["n3"] = "n3:80", "n3:80"
 		wantTable(t, remotes, false, tableHead+`
 			n1:80 n1 v1.2.3 1.2 MiB false false 3 12 11 voter 976.6 KiB of 4.8 MiB
-			n2:80 n2 v1.2.3 1.2 MiB false true 3 12 11 learner 976.6 KiB of 4.8 MiB does not hear n1
+			n2:80 n2 v1.2.3 1.2 MiB false true 3 12 11 learner 976.6 KiB of 4.8 MiB receives nothing from n1
 			n3:80 n3 - - - - - - - voter - no answer`)
 	})
 }
@@ -78,8 +78,8 @@ func TestProblems(t *testing.T) {
 			"the node has failed: its log says why",
 		},
 		{&Remote{Status: Status{Up: true, Own: []byte(`{"full":true}`)}}, "its disk is full"},
-		{&Remote{Status: Status{Up: true, Own: []byte(`{"has_leader":false}`), Links: map[string]linkStatus{"n3": {}, "n2": {}}}}, "no leader; does not hear n2; does not hear n3"},
-		{&Remote{Status: Status{Up: true, Program: "toy", Links: map[string]linkStatus{"n2": {Error: "n2 knows another n1"}}}}, "does not hear n2: n2 knows another n1"},
+		{&Remote{Status: Status{Up: true, Own: []byte(`{"has_leader":false}`), Links: map[string]linkStatus{"n3": {}, "n2": {}}}}, "no leader; receives nothing from n2; receives nothing from n3"},
+		{&Remote{Status: Status{Up: true, Program: "toy", Links: map[string]linkStatus{"n2": {Error: "n2 knows another n1"}}}}, "receives nothing from n2: n2 knows another n1"},
 	} {
 		o := test.remote.observation()
 		if o.Refused != (test.want == "connection refused") {

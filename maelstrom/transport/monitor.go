@@ -67,7 +67,7 @@ func (m *member) checkMetrics(ctx context.Context) prometheus.Gatherer {
 	registry := prometheus.NewRegistry()
 	serving := monitor.NewCheck(func() error { return m.probes().CheckServing(ctx) })
 	registry.MustRegister(serving.Gauge("maelraft_node_ready",
-		"1 if the node hears a leader, and is not known to fail /readyz, else 0."))
+		"1 if the node has a leader, and is not known to fail /readyz, else 0."))
 	if m.restartCheck != nil {
 		registry.MustRegister(m.restartCheck.Gauge("maelraft_certificate_files_usable",
 			"1 if the certificate files would let the node return from a restart, else 0."))

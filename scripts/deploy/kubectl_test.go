@@ -140,7 +140,7 @@ func (s *statefulSet) exec(argv []string) string {
 func (s *statefulSet) status(argv []string) string {
 	s.Helper()
 	output, err := s.Rig.Run(argv...)
-	if s.stalePod != "" && strings.Contains(output, "does not hear") {
+	if s.stalePod != "" && strings.Contains(output, "receives nothing from") {
 		// If the old address drops packets, that is only a note for an address that was not given.
 		if !slices.Contains(argv, s.stalePod) {
 			s.Fatalf("status lacks the address %s: %s", s.stalePod, argv)

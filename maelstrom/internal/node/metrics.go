@@ -28,7 +28,7 @@ var (
 	diskDesc = desc("disk_trouble",
 		"1 for the problem that the disk has, else 0: failed, hung, full or snapshot.", "trouble")
 	hasLeaderDesc = desc("raft_has_leader",
-		"1 if the node leads, or has heard the leader within an election timeout, else 0.")
+		"1 if the node leads, or the leader has reached it within an election timeout, else 0.")
 	isVoterDesc = desc("raft_is_voter",
 		"1 if the node's latest configuration has it as a voter or a witness, else 0.")
 	voteDesc = desc("raft_voted_for",

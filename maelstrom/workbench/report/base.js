@@ -8,7 +8,7 @@ addEventListener('error', (e) => { document.documentElement.dataset.error = e.me
 const NS = 'http://www.w3.org/2000/svg';
 const data = JSON.parse(document.getElementById('data').textContent);
 const tip = document.getElementById('tip');
-const OUTCOMES = ['ok', 'rightly refused', 'unserved', 'unknown'];
+const OUTCOMES = ['ok', 'definite failure', 'unserved', 'unknown'];
 const OUTCOME_COLOURS = ['var(--ok)', 'var(--refused)', 'var(--failed)', 'var(--outcome-unknown)'];
 
 const list = (x) => x || [];

@@ -102,7 +102,7 @@ function drawPhases() {
     svg('line', { class: 'grid', x1: x(v), x2: x(v), y1: 10, y2: bottom }, c.root);
     svg('text', { x: x(v), y: bottom + 16, 'text-anchor': 'middle' }, c.root, `${100 * v} %`);
   }
-  svg('text', { x: to, y: bottom + 33, 'text-anchor': 'end' }, c.root, 'served, of what could be served');
+  svg('text', { x: to, y: bottom + 33, 'text-anchor': 'end' }, c.root, 'served, of the requests to a node with a majority');
   phases.forEach((p, i) => {
     const y = 14 + i * row, middle = y + 16, part = p.servable ? p.served / p.servable : 0;
     const bar = y + (narrow ? 22 : 5), result = narrow ? { x: from, y: y + 51 } : { x: to + 14, y: middle };
@@ -115,11 +115,11 @@ function drawPhases() {
     svg('rect', { x: from, y: bar, width: x(part) - from, height: 14, style: 'fill:var(--ok)' }, c.root);
     const rest = p.asked - p.servable;
     if (!p.servable) {
-      svg('text', result, c.root, `none of ${count(rest)} could be served`);
+      svg('text', result, c.root, `all ${count(rest)} without a majority`);
       return;
     }
     svg('text', { ...result, class: 'strong' }, c.root, percent(p.served, p.servable));
-    svg('text', { ...result, x: result.x + 60 }, c.root, `${count(p.served)} of ${count(p.servable)}${rest ? `; ${count(rest)} more could not be` : ''}`);
+    svg('text', { ...result, x: result.x + 60 }, c.root, `${count(p.served)} of ${count(p.servable)}${rest ? `; ${count(rest)} without a majority` : ''}`);
   });
 }
 

@@ -141,7 +141,7 @@ func phaseBars(s Story) ([]phaseData, string) {
 	if len(all) <= maxPhases {
 		return all, ""
 	}
-	note := fmt.Sprintf("The %d of %d phases with the lowest share of servable requests served.", maxPhases, len(all))
+	note := fmt.Sprintf("These are the %d of %d phases with the shortest bars.", maxPhases, len(all))
 	slices.SortStableFunc(all, func(a, b phaseData) int {
 		return cmp.Compare(figures.Share(float64(a.Served), a.Servable), figures.Share(float64(b.Served), b.Servable))
 	})

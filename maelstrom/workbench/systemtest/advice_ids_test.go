@@ -143,7 +143,7 @@ func TestAdviceOnIDs(t *testing.T) {
 			name: "restart", options: killedOften,
 			node:     afterRestarts(func(count int) int { return count }),
 			rule:     "idRepeated",
-			advice:   `after a restart.*random number that is drawn at each start`,
+			advice:   `after a restart.*new random number at each start`,
 			evidence: `had been killed`,
 		},
 		{

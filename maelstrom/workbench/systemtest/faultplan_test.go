@@ -193,7 +193,7 @@ func TestPlanThatAllowsNoRequestHasNoVerdict(t *testing.T) {
 	t.Parallel()
 	const flags = "-w lin-kv --node-count 3 --rate 50 --time-limit 3"
 	_, text := typePlan(t, flags, "0 end kill n0 n1", launchToy(""))
-	wantInAnswer(t, text, "UNKNOWN", "the plan may have allowed none")
+	wantInAnswer(t, text, "UNKNOWN", "the plan may have prevented that")
 }
 
 func TestPassWithAnEmptyPlanSaysSo(t *testing.T) {

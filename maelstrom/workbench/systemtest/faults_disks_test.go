@@ -146,7 +146,7 @@ func TestFaultsOfDisks(t *testing.T) {
 			"No fault had an effect", "No node called a sync",
 		}},
 		"a disk that allows no write": {"syncs", "0s end slow-disk n0 3s", checker.Unknown, []string{
-			"the plan may have allowed none",
+			"the plan may have prevented that",
 		}},
 		"a stalled disk that recovers": {"syncs", "0.2s 0.6s slow-disk n0 1m", checker.Valid, []string{
 			"Withstood 1 fault (slow-disk)",

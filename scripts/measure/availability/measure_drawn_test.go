@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	drawnHeading = "## Drawn scenarios"
+	drawnHeading = "## Random scenarios"
 	// publishedSeeds are those of the page. No change of the node is tuned on them.
 	publishedSeeds = "1001-1300"
 	// The page and the terminal list this many of the worst scenarios for each total.

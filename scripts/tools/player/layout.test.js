@@ -76,10 +76,10 @@ test('lists heartbeats and acknowledgements only if nothing else happens', async
   assert.match(await page.innerText('#player-messages'), /Not listed: .*\d+ AppendEntries reply/);
 });
 
-test('a rightly refused operation is not drawn as failed', async (t) => {
+test('a definite failure is not drawn as unserved', async (t) => {
   const page = await openPlayer(browser, t, 'failover.html');
   assert.ok((await pictureAt(page, 0.105)).operations.includes('≠ cas "2"'));
-  assert.match(await page.innerText('#player-key'), /≠\s+rightly refused/);
+  assert.match(await page.innerText('#player-key'), /≠\s+definite failure/);
 });
 
 /**

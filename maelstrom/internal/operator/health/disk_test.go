@@ -47,7 +47,7 @@ func TestTableShowsOneLeader(t *testing.T) {
 func TestHungDiskExplainsFailedLinks(t *testing.T) {
 	nodes := withDisk(backend.DiskHung)
 	nodes["n2:1"].Hears["n3"], nodes["n3:1"].Hears["n2"] = false, false
-	want := "n1 voter, n2 voter (does not hear n3), " +
-		"n3 voter the disk of /data hangs: why; (does not hear n2), 2/3+0"
+	want := "n1 voter, n2 voter (receives nothing from n3), " +
+		"n3 voter the disk of /data hangs: why; (receives nothing from n2), 2/3+0"
 	check(t, []surveyCase{{"after a restart of n2", nodes, "n1", false, want}})
 }

@@ -132,7 +132,8 @@ func TestJudgesByMembership(t *testing.T) {
 		{"healthy", three(), "n2", true, "n2 voter, n1 voter, n3 voter, 3/3+1"},
 		{
 			"dead voter", three().kill("n3"), "n1", false,
-			"n1 voter does not hear n3, n2 voter does not hear n3, n3 voter refused, 2/3+0",
+			"n1 voter receives nothing from n3, n2 voter receives nothing from n3, " +
+				"n3 voter refused, 2/3+0",
 		},
 		{"dead and removed", cluster("n1", "n2").kill("n3"), "n1", true, "n1 voter, n2 voter, 2/2+0"},
 		{
@@ -172,7 +173,7 @@ func TestFindsMembers(t *testing.T) {
 		},
 		{
 			"from a lagging node", cluster("n2", "n3", "n4").stale(three(), "n3", "n3"), "n3", false,
-			"n3 voter no leader; does not hear n4, n2 voter, n4 voter, 2/3+0",
+			"n3 voter no leader; receives nothing from n4, n2 voter, n4 voter, 2/3+0",
 		},
 		{
 			"from a node that knows only an address", cluster("n4").with("n4", func(o *Observation) {
@@ -184,12 +185,12 @@ func TestFindsMembers(t *testing.T) {
 		{"an old member", three().with("n3", old), "n1", true, "n1 voter, n2 voter, n3 voter, 3/3+1"},
 		{
 			"from an old member", three().with("n1", old), "n1", true,
-			"n1 voter, n2 voter (its address is unknown, but n1 hears it), " +
-				"n3 voter (its address is unknown, but n1 hears it), 1/3+0",
+			"n1 voter, n2 voter (its address is unknown, but it reaches n1), " +
+				"n3 voter (its address is unknown, but it reaches n1), 1/3+0",
 		},
 		{
 			"from an old member, with a dead one", cluster("n1", "n2").kill("n2").with("n1", old), "n1",
-			false, "n1 voter does not hear n2, n2 voter its address is unknown, 1/2+0",
+			false, "n1 voter receives nothing from n2, n2 voter its address is unknown, 1/2+0",
 		},
 		{
 			"from an old node that has been removed", cluster("n3").with("n3", old).with("n3", func(o *Observation) {
@@ -211,12 +212,13 @@ func TestSilentMemberIsNotAvailable(t *testing.T) {
 		{"shutting down", stopping, "n1", false, "n1 voter, n2 voter, n3 voter refused, 2/3+0"},
 		{
 			"behind a firewall", hidden, "n1", true,
-			"n1 voter, n2 voter, n3 voter (no answer, but n1 hears it), 2/3+0",
+			"n1 voter, n2 voter, n3 voter (no answer, but it reaches n1), 2/3+0",
 		},
 		{"given, and behind a firewall", hidden, "n1 n3", false, "n1 voter, n3 voter no answer, n2 voter, 2/3+0"},
 		{
 			"through a tunnel", tunnel, "tunnel", true,
-			"n1 voter, n2 voter (refused, but n1 hears it), n3 voter (refused, but n1 hears it), 1/3+0",
+			"n1 voter, n2 voter (refused, but it reaches n1), " +
+				"n3 voter (refused, but it reaches n1), 1/3+0",
 		},
 	})
 }
@@ -230,7 +232,7 @@ func TestStrangerIsNoMember(t *testing.T) {
 		})["n2:1"]
 		return nodes
 	}
-	const missing = "n1 voter does not hear n2, n2 voter "
+	const missing = "n1 voter receives nothing from n2, n2 voter "
 	check(t, []surveyCase{
 		{
 			"another cluster", stranger("d").with("n2", old), "n1", false,
@@ -255,7 +257,7 @@ func TestShapeOfJSON(t *testing.T) {
 		`"comparison":null,"nodes":[` +
 		`{"name":"n1","id":"n1","address":"n1:1","membership":"voter","reachable":true,"version":"v1",` +
 		`"raft":{"role":"leader","term":2,"last_index":9,"applied_index":8,"data_bytes":0,` +
-		`"state_bytes":null,"state_limit_bytes":null},"problems":["does not hear n2"],` +
+		`"state_bytes":null,"state_limit_bytes":null},"problems":["receives nothing from n2"],` +
 		`"notes":[],"disk":null},` +
 		`{"name":"n2","id":"n2@b","address":"n2@b:1","membership":"voter","reachable":false,` +
 		`"version":"","raft":null,"problems":["refused"],"notes":[],"disk":null}]}`

@@ -37,7 +37,7 @@ func leaderRow() Node {
 
 func TestNarrowTable(t *testing.T) {
 	leader := leaderRow()
-	leader.Problems = []string{"does not hear n2", "does not hear n3"}
+	leader.Problems = []string{"receives nothing from n2", "receives nothing from n3"}
 	got := tableOn(t, 80, leader,
 		Node{Name: "n2", Address: "b:1", Membership: backend.RoleVoter, Problems: []string{"a\nb"}},
 		Node{Name: "n2", Address: "c:1", Membership: roleNone, Notes: []string{"not a member"}},
@@ -49,8 +49,8 @@ n2  c:1             none    -     -      -        -          -
 -   d:1             none    -     -      -        -          -
 
 n1: version v1.2.3
-n1: does not hear n2
-n1: does not hear n3
+n1: receives nothing from n2
+n1: receives nothing from n3
 n2 at b:1: a\nb
 n2 at c:1: (not a member)
 d:1: no answer

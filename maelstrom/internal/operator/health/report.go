@@ -144,7 +144,7 @@ func (s *survey) judgeMember(m backend.Member) Node {
 		seen := s.observationOf(peer)
 		if seen != nil && differ(seen.Process, o.PeerProcesses[peer.Name]) {
 			n.Problems = append(n.Problems,
-				"hears another "+peer.Name+" than the one at "+seen.Address)
+				"is connected to another "+peer.Name+" than the one at "+seen.Address)
 		}
 	}
 	return n
@@ -205,9 +205,9 @@ func (n *Node) judgeLink(peer string, diskHangs bool) {
 	}
 	switch hears := n.source.Hears[peer]; {
 	case !hears && diskHangs:
-		n.Notes = append(n.Notes, "does not hear "+peer+reason)
+		n.Notes = append(n.Notes, "receives nothing from "+peer+reason)
 	case !hears:
-		n.Problems = append(n.Problems, "does not hear "+peer+reason)
+		n.Problems = append(n.Problems, "receives nothing from "+peer+reason)
 	case reason != "":
 		n.Notes = append(n.Notes, "cannot connect to "+peer+reason)
 	}
@@ -242,7 +242,7 @@ func (s *survey) judgeMissing(m backend.Member) Node {
 	isClosed := n.source.Refused && s.reachesMembers()
 	n.unknown = peer != nil && !isClosed
 	if n.unknown && !slices.Contains(s.all[:s.given], n.source) {
-		n.Notes = append(n.Notes, reason+", but "+peer.Name+" hears it")
+		n.Notes = append(n.Notes, reason+", but it reaches "+peer.Name)
 	} else {
 		n.Problems = append(n.Problems, reason)
 	}

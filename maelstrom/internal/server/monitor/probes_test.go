@@ -21,7 +21,7 @@ func TestOnlyMembersAreReady(t *testing.T) {
 		{"removed", `"configuration":{"voters":["n1"]}`, "not a member"},
 		{"learner for good", `"configuration":{"learners":["n3"]}`, "ready"},
 		{"witness", `"has_leader":true,` + members("n3", "witness"), "ready"},
-		{"witness that is cut off", members("n3", "witness"), "does not hear a leader"},
+		{"witness that is cut off", members("n3", "witness"), "has no leader"},
 		{"empty, with an initial voter's name", `"id":"n3@a",` + members("n3", "voter"), "not a member"},
 		{"joining", `"id":"n3@a",` + members("n3@a", "learner"), "is joining"},
 		{

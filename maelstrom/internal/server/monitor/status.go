@@ -38,7 +38,7 @@ func checkMember(s backend.Status, name string, isJoining bool) error {
 	case members[i].Role == backend.RoleLearner && incarnation != "":
 		return errJoining
 	case members[i].Role == backend.RoleWitness && !s.HasLeader: // it also forwards reads
-		return errors.New("the witness does not hear a leader")
+		return errors.New("the witness has no leader")
 	}
 	return nil
 }

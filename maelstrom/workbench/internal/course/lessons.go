@@ -33,7 +33,7 @@ var electionLesson = Lesson{
 		{
 			Step: "cut",
 			Text: "They stay stuck in the network, so nothing resets the followers' timers. Each " +
-				"follower has drawn a random timeout: watch the bold ring run out.",
+				"follower has chosen a random timeout: watch the bold ring run out.",
 			Code: "raft/core/election.go: Tick",
 		},
 		{
@@ -97,7 +97,7 @@ var splitVoteLesson = Lesson{
 		},
 		{
 			Step: "elected",
-			Text: "The tied term never had a leader. Each node draws a new timeout for every " +
+			Text: "The tied term never had a leader. Each node chooses a new timeout for every " +
 				"election, so one of them usually starts well ahead of the others.",
 			Code: "raft/core/election.go: ResetElectionTimer",
 		},

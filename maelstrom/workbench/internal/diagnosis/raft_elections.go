@@ -82,7 +82,7 @@ func campaignsInStep(i impasse) explanation {
 	return explanation{
 		evidence: []string{fmt.Sprintf("in %d terms, so many nodes campaigned that none could win",
 			len(terms))},
-		advice: "The nodes time out together. Draw a new random timeout for each election, from " +
+		advice: "The nodes time out together. Choose a new random timeout for each election, from " +
 			"a wide range such as 300 to 600 ms.",
 	}
 }

@@ -135,7 +135,7 @@ func TestPlanWithoutAMajorityIsUnknown(t *testing.T) {
 			r, text := playPlan(t, "0s end partition n0 | n1 | n2",
 				"--node-count 3 --concurrency 8n --time-limit 1 --seed 2 -w "+workload)
 			if r.Verdict != checker.Unknown ||
-				!strings.Contains(r.FirstFinding().Text, "the plan may have allowed none") {
+				!strings.Contains(r.FirstFinding().Text, "the plan may have prevented that") {
 				t.Error(text)
 			}
 		})

@@ -32,9 +32,9 @@ func (e *Evidence) denial() []cause {
 	if e.isFile {
 		return nil
 	}
-	why := "the faults may have allowed none; test for longer, or with fewer faults"
+	why := "the faults may have prevented that; test for longer, or with fewer faults"
 	if e.Test.Faults.Plan.Path != "" {
-		why = "the plan may have allowed none; leave some time without its faults"
+		why = "the plan may have prevented that; leave some time without its faults"
 	}
 	c := forStrict(subject.Of(subject.Denial, ""), checker.Unknown,
 		"a type of request never succeeded, but "+why)

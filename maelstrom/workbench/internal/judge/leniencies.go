@@ -41,7 +41,7 @@ func leniencies(e *Evidence) (all []cause) {
 func leniency(name, spared, instead string) cause {
 	about := subject.Subject{Kind: subject.Leniency, Name: name, Gist: spared}
 	c := forOfficial(about, checker.Unknown,
-		spared+", whereas "+instead+"; 'maelraft maelstrom test' has no such leniency")
+		spared+", whereas "+instead+"; 'maelraft maelstrom test' does not relax this rule")
 	c.rank = rankLeniency
 	return c
 }

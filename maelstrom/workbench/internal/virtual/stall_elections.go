@@ -16,7 +16,7 @@ const (
 		"nodes that cannot win keep the others from campaigning."
 	adviceStaleAppends = "A node restarts its election timer for an AppendEntries only if that " +
 		"is from the current leader (Figure 2). Check the term first."
-	adviceSplitVotes = "Nodes that campaign at the same time split the vote. Draw a new random " +
+	adviceSplitVotes = "Nodes that campaign at the same time split the vote. Choose a new random " +
 		"election timeout each time (§5.2), and wake up when it expires."
 	adviceMajority = "A candidate has got enough votes, but does not lead. It must handle each " +
 		"reply, win with more than half of all nodes, its own vote included, and then send " +

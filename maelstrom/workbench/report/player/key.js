@@ -62,7 +62,7 @@ function operationSigns({ run }) {
   for (const { blame } of run.marks.flatMap((mark) => mark.operations ?? [])) outcomes.add(blame);
   /** @type {Record<string, string>} */
   const meanings = {
-    pending: 'waiting', refused: 'rightly refused', failed: 'unserved',
+    pending: 'waiting', refused: 'definite failure', failed: 'unserved',
     conflicting: 'cannot all be right',
   };
   return Object.entries(OUTCOME_SIGNS).map(([outcome, sign]) => (
