@@ -84,6 +84,31 @@ func TestLateOrderWinsNoElection(t *testing.T) {
 	}
 }
 
+// The sender of an order may lead again when the order arrives, and has a new lease then.
+func TestLateOrderOfTheCurrentLeaderIsIgnored(t *testing.T) {
+	s := soloFollower(t, "n1 n2 n3", Settings{Leases: true})
+	old := s.node.Status().Term
+	s.receiveIn(old+1, "n1", core.AppendRequest{})
+	s.receiveIn(old, "n1", TimeoutNow{LostQuorum: true})
+	s.wantRole("after an order of an earlier term", Follower)
+}
+
+// A sole voter wins at once. Its appends must not carry the flags of a candidate for a whole term.
+func TestSoleSuccessorForgetsTheOrder(t *testing.T) {
+	s := soloFollower(t, "n1 n2", Settings{})
+	s.receive("n1", s.nextConfig("n2, learners n1"))
+	sent := s.receive("n1", TimeoutNow{LostQuorum: true})
+	s.wantRole("after the order", Leader)
+	if len(sent) == 0 {
+		t.Fatal("the leader sends nothing")
+	}
+	for _, m := range sent {
+		if m.Wanted || m.LostQuorum {
+			t.Errorf("the leader sends %+v", m)
+		}
+	}
+}
+
 func TestChoiceOfTheSuccessor(t *testing.T) {
 	const three, five = "n1 n2 n3", "n1 n2 n3 n4 n5"
 	replyLater := func(id NodeID) func(*solo) {
