@@ -9,7 +9,8 @@ import (
 
 // Leases: thesis §6.4.1. With each message the leader asks its followers not to vote for some time,
 // and they promise that in their replies. While a quorum is bound by such promises, no other node
-// can be elected except by a transfer, and the leader serves reads without a round trip.
+// can be elected unless the leader tells it to campaign (transfer.go, successor.go). So the leader
+// serves reads without a round trip.
 //
 // The follower counts the time from when it received the request, and the leader from when it sent
 // it, which was earlier. So the lease ends before the promise does, provided that no clock is much

@@ -7,9 +7,9 @@ import (
 	"maelraft/raft/core"
 )
 
-// A leader that hears no majority may still be able to send, and its heartbeats then keep the
-// followers from timing out. The same holds if they wait in the pipes of paused followers. So when
-// the leader steps down, it tells one follower to campaign at once.
+// A leader to which no majority replies may still be able to send, and its heartbeats then keep the
+// followers from timing out. The same holds if the heartbeats are queued for paused followers. So
+// when the leader steps down, it tells one follower to campaign at once.
 //
 // This gains one to two election timeouts in such a failover (results/node.md, "deaf leader"), and
 // costs one message. If that is lost, or the successor loses, the followers time out as usual.
@@ -28,13 +28,13 @@ func (r *replica) nameSuccessor() {
 		}
 	}
 	if len(candidates) > 0 {
-		r.Send(slices.MaxFunc(candidates, byProspects).ID, TimeoutNow{LostQuorum: true})
+		r.Send(slices.MaxFunc(candidates, compareChances).ID, TimeoutNow{LostQuorum: true})
 	}
 }
 
-// byProspects orders followers by their chance to win. Their acknowledgements are lost, so the one
-// that was sent the most entries should have the longest log. Among equals, the one that has replied
-// last is the least likely to be down.
-func byProspects(a, b *core.Progress) int {
+// compareChances orders followers by their chance to win. Their acknowledgements are lost, so the
+// one that was sent the most entries should have the longest log. Among equals, the one that has
+// replied last is the least likely to be down.
+func compareChances(a, b *core.Progress) int {
 	return cmp.Or(cmp.Compare(a.Next, b.Next), cmp.Compare(a.HeardAt, b.HeardAt))
 }

@@ -162,7 +162,7 @@ func TestLogsExplainTheSuccessorOfADeafLeader(t *testing.T) {
 // A node that has restarted without its data names the flag only if it was not given that flag.
 func TestLogsExplainARestartWithoutData(t *testing.T) {
 	for want, hasDir := range map[string]bool{
-		`this node has no data directory, .* pass --data-dir DIR/{node}"`: false,
+		`this node has no data directory, .* --data-dir from its first start"`: false,
 		`this node has restarted without its data, .* add an empty node"`: true,
 	} {
 		synctest.Test(t, func(t *testing.T) {

@@ -192,9 +192,13 @@ func (o *observer) isTrue(n *observed, line roleLine) bool {
 	if line.leader != "" {
 		return input.isHeartbeat() && line.cause == "heartbeat from the leader "+string(input.from)
 	}
-	switch strings.TrimPrefix(line.cause, "higher term from "+string(input.from)) {
+	detail, isHigherTerm := strings.CutPrefix(line.cause, "higher term from "+string(input.from))
+	if !isHigherTerm {
+		return false
+	}
+	switch detail {
 	case "":
-		return line.cause != ""
+		return true
 	case ", the target of a leadership transfer":
 		return o.targets[target{input.from, input.term - 1, false}]
 	case ", the successor of a leader without a majority":

@@ -4,8 +4,6 @@ import (
 	"context"
 	"log/slog"
 	"strings"
-
-	"maelraft/maelstrom/internal/base/datadir"
 )
 
 const (
@@ -14,7 +12,7 @@ const (
 	raftLacksData = "this node has restarted without its data"
 	// noDataDir replaces that warning, because a new node would forget as much.
 	noDataDir = "this node has no data directory, so it forgot its votes and acknowledgements " +
-		"when it restarted; to keep them, pass --data-dir DIR/" + datadir.Placeholder
+		"when it restarted; a node keeps them only if it has --data-dir from its first start"
 )
 
 // inMemoryHandler passes on Raft's log lines for a node without a data directory. Raft knows
