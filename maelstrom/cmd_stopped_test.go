@@ -27,7 +27,7 @@ func TestNoBackupFromStaleDirectories(t *testing.T) {
 		id      string
 		entries int
 		want    string
-	}{{"n2", 0, "never heard from a leader"}, {"n3", 2, "was removed"}, {"n4", 1, "never added"}} {
+	}{{"n2", 0, "no leader has ever reached"}, {"n3", 2, "was removed"}, {"n4", 1, "never added"}} {
 		dir, err := wal.Dir(filepath.Join(root, c.id))
 		must(t, err)
 		disk, err := wal.Open(wal.Options{FS: dir, Identity: wal.Identity{Node: c.id, Voters: initial}})
