@@ -95,7 +95,7 @@ Fill in the handlers at the top of %s. You need %s or later, and no library.
     maelraft help raft-election   # the first assignment
     %s
 
-A failed stage prints what the bench saw, and a report's path. The first of these commands grades
+A failed stage prints what the bench saw, and a report's path. The first command below grades
 the first five stages. The second looks for rare bugs, once the fourth stage is passed. It restarts
 nodes; without --data-flag it does not, and can be used after the third stage.
 

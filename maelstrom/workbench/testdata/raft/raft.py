@@ -565,7 +565,7 @@ def main():
         epilog="bugs:\n" + "\n".join(f"  {name:28}{text}" for name, text in BUGS.items()),
         formatter_class=argparse.RawDescriptionHelpFormatter,
     )
-    parser.add_argument("--bug", choices=BUGS, metavar="NAME", help="seed this bug")
+    parser.add_argument("--bug", choices=BUGS, metavar="NAME", help="add this bug")
     parser.add_argument("--data-dir", metavar="DIR", help="keep term, vote and log here")
     args = parser.parse_args()
     Raft(Storage(args.data_dir, args.bug), args.bug).run()

@@ -176,7 +176,7 @@ def main() -> None:
         "--design", choices=DESIGNS, default="timer", metavar="NAME",
         help="retry in this way (default timer)",
     )
-    parser.add_argument("--bug", choices=BUGS, metavar="NAME", help="seed this bug")
+    parser.add_argument("--bug", choices=BUGS, metavar="NAME", help="add this bug")
     parser.add_argument("--data-dir", metavar="DIR", help="keep term, vote, log and snapshot here")
     parser.add_argument(
         "--snapshot-entries", type=int, default=10, metavar="N",

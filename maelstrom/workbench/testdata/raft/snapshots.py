@@ -239,7 +239,7 @@ def main() -> None:
         epilog="bugs:\n" + "\n".join(f"  {name:28}{text}" for name, text in BUGS.items()),
         formatter_class=argparse.RawDescriptionHelpFormatter,
     )
-    parser.add_argument("--bug", choices=BUGS, metavar="NAME", help="seed this bug")
+    parser.add_argument("--bug", choices=BUGS, metavar="NAME", help="add this bug")
     parser.add_argument("--data-dir", metavar="DIR", help="keep term, vote, log and snapshot here")
     parser.add_argument(
         "--snapshot-entries", type=int, default=10, metavar="N",
