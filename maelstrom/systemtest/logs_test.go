@@ -163,7 +163,7 @@ func TestLogsExplainTheSuccessorOfADeafLeader(t *testing.T) {
 func TestLogsExplainARestartWithoutData(t *testing.T) {
 	for want, hasDir := range map[string]bool{
 		`this node has no data directory, .* --data-dir from its first start"`: false,
-		`this node has restarted without its data, .* add an empty node"`: true,
+		`this node has restarted without its data, .* add an empty node"`:      true,
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			withNewDir := func() (o Options) {
