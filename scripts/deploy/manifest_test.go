@@ -138,7 +138,8 @@ func TestStoppingPodOutlastsTheDNSCache(t *testing.T) {
 	if sleep < dnsCache+reconnect {
 		t.Errorf("preStop sleeps %d s, want at least %d s", sleep, dnsCache+reconnect)
 	}
-	if !strings.Contains(readFile(t, root+"/docs/cluster/deploy.md"), fmt.Sprintf("another %d s", sleep)) {
+	page := readFile(t, root+"/docs/cluster/deploy.md")
+	if !strings.Contains(page, fmt.Sprintf("another %d s", sleep)) {
 		t.Errorf("docs/cluster/deploy.md does not say that a pod serves for another %d s", sleep)
 	}
 }
@@ -148,7 +149,8 @@ func TestEveryRecipeWaitsForTheLongestStop(t *testing.T) {
 	unit, _ := strconv.Atoi(readSettings(t, "maelraft.service")["TimeoutStopSec"])
 	spec := readManifest(t, "kubernetes.yaml")["StatefulSet/maelraft"].Spec.Template.Spec
 	pod := spec.GracePeriod - spec.Containers[0].Lifecycle.PreStop.Sleep.Seconds
-	flag := regexp.MustCompile(`--stop-timeout \d+`).FindString(readFile(t, root+"/docs/cluster/deploy.md"))
+	page := readFile(t, root+"/docs/cluster/deploy.md")
+	flag := regexp.MustCompile(`--stop-timeout \d+`).FindString(page)
 	docker, _ := strconv.Atoi(strings.TrimPrefix(flag, "--stop-timeout "))
 	if min(unit, pod, docker) <= longestStop {
 		t.Errorf("systemd waits %d s, Kubernetes %d s, and Docker %d s", unit, pod, docker)
