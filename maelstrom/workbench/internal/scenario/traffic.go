@@ -50,6 +50,10 @@ func (t *traffic) filter(p *network.Packet) network.Action {
 		// Without detours, each message has one path and a script decides its fate once.
 		return network.Drop
 	}
+	if m.Native && m.Type == "timeout_now" {
+		// A script chooses the candidates, so a leader that steps down must not name its own.
+		return network.Drop
+	}
 	defer t.notify()
 	t.last++
 	m.Seq = t.last
