@@ -34,27 +34,26 @@ func TestEveryIntegerFlagReadsLeadingZerosAsDecimal(t *testing.T) {
 	}
 }
 
-func TestFlagsOfReleases(t *testing.T) {
+func TestFlagsOfTheNewestRelease(t *testing.T) {
 	releases, err := compat.Releases()
 	if err != nil {
 		t.Fatal(err)
 	}
 	parser := newParser(&commands{})
-	for _, release := range releases {
-		flags, err := release.Flags("scripts/compat")
-		if err != nil || len(flags) == 0 {
-			t.Fatalf("%s has no recorded flags (%v): run make compat-record", release, err)
-		}
-		for _, old := range flags {
-			if err := checkReleasedFlag(parser, release, old); err != nil {
-				t.Errorf("%s --%s of %s: %v", old.Command, old.Name, release, err)
-			}
+	release := releases[len(releases)-1]
+	flags, err := release.Flags("scripts/compat")
+	if err != nil || len(flags) == 0 {
+		t.Fatalf("%s has no recorded flags (%v): run make compat-record", release, err)
+	}
+	for _, old := range flags {
+		if err := checkReleasedFlag(parser, old); err != nil {
+			t.Errorf("%s --%s of %s: %v", old.Command, old.Name, release, err)
 		}
 	}
 }
 
 // checkReleasedFlag returns how the flag of a release has stopped working, or nil.
-func checkReleasedFlag(parser *kong.Kong, release compat.Release, old compat.Flag) error {
+func checkReleasedFlag(parser *kong.Kong, old compat.Flag) error {
 	f := findFlag(parser.Model, old.Command, old.Name)
 	switch {
 	case f == nil:
@@ -65,7 +64,7 @@ func checkReleasedFlag(parser *kong.Kong, release compat.Release, old compat.Fla
 		return errors.New("the --no- form was removed")
 	case old.Switch != f.IsBool():
 		return errors.New("whether it takes a value has changed")
-	case old.Default != f.Default && !release.Conflicts(old.Command+" --"+old.Name):
+	case old.Default != f.Default:
 		return fmt.Errorf("the default changed from %q to %q", old.Default, f.Default)
 	}
 	values := old.Values

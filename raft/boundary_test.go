@@ -14,8 +14,7 @@ import (
 	"maelraft/internal/typecheck"
 )
 
-// These tests read the source. They are not in package raft_test, whose files scripts/compat runs
-// against the code of later releases.
+// These tests read the source.
 
 // extensionOf returns the extension to which a file belongs: snapshots_send.go to "snapshots".
 func extensionOf(file string) string {

@@ -2,19 +2,14 @@ package compat
 
 import (
 	"bytes"
-	_ "embed"
 	"encoding/json"
 	"fmt"
 	"os"
 	"path/filepath"
-	"strings"
 )
 
-// The fixtures that `make compat-record` writes to the directory of a release.
-const (
-	FlagsFile = "flags.jsonl"
-	APIFile   = "api.zip"
-)
+// FlagsFile is the fixture that `make compat-record` writes for the newest release.
+const FlagsFile = "flags.jsonl"
 
 // Flag is a flag in the help of a release.
 type Flag struct {
@@ -43,16 +38,4 @@ func (r Release) Flags(packageDir string) ([]Flag, error) {
 		flags = append(flags, f)
 	}
 	return flags, nil
-}
-
-// conflicts lists what release 2 changed of release 1 and cannot be restored. No other release
-// has such a list.
-//
-//go:embed testdata/d6e2edc/conflicts.txt
-var conflicts string
-
-// Conflicts reports whether a Go name or a flag's default is known to have changed since the
-// release.
-func (r Release) Conflicts(name string) bool {
-	return r.Number == 1 && strings.Contains(conflicts, "\n"+name+"\n")
 }

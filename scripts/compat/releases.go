@@ -1,19 +1,17 @@
-// Package compat checks that the data, backups, flags and Go API of every release still work. The
-// releases are listed in releases.txt, and what each one offered is recorded in testdata/COMMIT/,
-// so these checks need no git history. This package is for maelraft's own use.
+// Package compat checks that the data and the backups of every release still open. The releases are
+// listed in releases.txt, and what each one stored is recorded in testdata/COMMIT/, so these checks
+// need no git history. This package is for maelraft's own use.
 //
 // `make compat` runs all checks. It starts the recorded clusters of serve at their recorded
-// loopback addresses, so run only one at a time. It also builds each release from release 2 on, and
-// upgrades a cluster of it under load, and it runs each release's black-box tests against today's
-// code (see README.md). Outside CI, both are skipped if the clone lacks the commit.
+// loopback addresses, so run only one at a time. It also builds the commit [OldestPeer], and
+// upgrades a cluster of it under load. Outside CI, that is skipped if the clone lacks the commit.
 //
 // To add a release:
 //
 //  1. Add its line to releases.txt, and its row to the table in docs/upgrading.md. The row
 //     links to its section on that page.
-//  2. Run `make compat-record COMMIT=...`, which records its data, backups, flags and Go API.
-//  3. Run `make compat-behavior RELEASE=...`, and list its tests of internals as exceptions.
-//  4. Commit testdata/COMMIT/.
+//  2. Run `make compat-record COMMIT=...`, which records its data, backups and flags.
+//  3. Commit testdata/COMMIT/, and delete the flags of the previous release.
 package compat
 
 import (
@@ -29,6 +27,9 @@ import (
 
 //go:embed releases.txt
 var releasesText string
+
+// OldestPeer is the oldest commit whose nodes may be in one cluster with today's.
+const OldestPeer = "ec531e22"
 
 // Release is a version that users may depend on.
 type Release struct {

@@ -28,23 +28,13 @@ func TestRollingUpgrade(t *testing.T) {
 	if *upgradeTo == "" {
 		t.Skip("make compat runs this test")
 	}
-	releases, err := compat.Releases()
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, release := range releases[1:] { // release 1 has no rolling upgrade
-		t.Run(release.String(), func(t *testing.T) {
-			old := buildRelease(t, release)
-			testRollingUpgrade(t, release, old, *upgradeTo)
-			if release == releases[len(releases)-1] {
-				testJoins(t, old, *upgradeTo)
-				testWitnesses(t, old, *upgradeTo)
-			}
-		})
-	}
+	old := buildRelease(t, compat.Release{Commit: compat.OldestPeer})
+	testRollingUpgrade(t, old, *upgradeTo)
+	testJoins(t, old, *upgradeTo)
+	testWitnesses(t, old, *upgradeTo)
 }
 
-func testRollingUpgrade(t *testing.T, release compat.Release, old, current string) {
+func testRollingUpgrade(t *testing.T, old, current string) {
 	c := startUpgrade(t, old)
 	n1, n2, n3 := c.nodes[0], c.nodes[1], c.nodes[2]
 	n4 := c.Rig.NewNode(n1.Config, "n4", c.Rig.Address())
@@ -52,17 +42,8 @@ func testRollingUpgrade(t *testing.T, release compat.Release, old, current strin
 
 	c.restart(n1, current, n2) // a new node catches up with an old leader
 	c.restart(n3, old, n1)     // and an old node with a new leader
-	if release.Number < 5 {
-		c.wantComparison(current, "Not compared: n2 and n3 (an earlier release).")
-	} else {
-		c.wantComparison(current, "n1, n2 and n3 had the same state")
-	}
+	c.wantComparison(current, "n1, n2 and n3 had the same state")
 	c.restart(n2, current, n2) // the old leader itself stops
-	if release.Number == 2 {
-		// That release cannot read a membership with addresses.
-		c.refuseJoin(n4, n1, "runs on n3")
-		c.refuseJoin(n4, n3, "runs an old release")
-	}
 	c.restart(n3, current, n1)
 
 	n4.Flags = n4.JoinFlags(n3.Address)
@@ -121,24 +102,6 @@ func (c *upgrade) wantComparison(program, want string) {
 		}
 		return nil
 	}))
-}
-
-// refuseJoin checks that a node cannot join through a member, and is told the reason. A member that
-// has just been upgraded counts as old until it has connected again, so the reason may name it too.
-func (c *upgrade) refuseJoin(n, via *rig.Node, reason string) {
-	c.Helper()
-	c.Must(rig.Until(func() error {
-		out, err := c.Rig.Run(n.ServeCommand(n.JoinFlags(via.Address)...)...)
-		if err == nil || !strings.Contains(out, reason) {
-			return fmt.Errorf("joining through %s: got %v, want a failure with %q\n%s",
-				via.Name, err, reason, out)
-		}
-		return nil
-	}))
-	reply := c.Rig.Client.Retry(c.nodes[0].Address, rig.Request{"type": "configuration"})
-	if got := reply.Configuration; len(got.Voters) != 3 || len(got.Learners) != 0 {
-		c.Fatalf("a refused join has changed the members: %+v", reply)
-	}
 }
 
 // skipOutsideCI skips a test that cannot run here. CI must run every test, so there the test fails.

@@ -88,8 +88,7 @@ func missingPages(t *testing.T, dir string) (problems []string) {
 }
 
 func pagesNamedIn(t *testing.T, file, source string) (names []string) {
-	isRecording := strings.HasPrefix(file, "scripts/compat/testdata/") // of an earlier release
-	if !strings.Contains(source, ".md") || path.Ext(file) == ".md" || isRecording {
+	if !strings.Contains(source, ".md") || path.Ext(file) == ".md" {
 		return nil
 	}
 	if !strings.HasSuffix(file, "_test.go") { // a test's strings may name pages that it makes up

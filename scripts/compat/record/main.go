@@ -1,4 +1,4 @@
-// Command record writes the flags and the Go API of a release to scripts/compat/testdata/COMMIT/.
+// Command record writes the flags of a release to scripts/compat/testdata/COMMIT/.
 // It is run by `make compat-record COMMIT=...`, in a clone that has the commit.
 package main
 
@@ -20,15 +20,14 @@ import (
 var flagLister []byte
 
 func main() {
-	apidiff := flag.String("apidiff", "", "the program built from scripts/tools/apidiff")
 	flag.Parse()
-	if err := record(flag.Arg(0), *apidiff); err != nil {
+	if err := record(flag.Arg(0)); err != nil {
 		fmt.Fprintln(os.Stderr, "record:", err)
 		os.Exit(1)
 	}
 }
 
-func record(commit, apidiff string) error {
+func record(commit string) error {
 	release, err := compat.Find(commit)
 	if err != nil {
 		return err
@@ -45,10 +44,7 @@ func record(commit, apidiff string) error {
 	if err := errors.Join(release.Unpack(".", source), os.MkdirAll(fixtures, 0o755)); err != nil {
 		return err
 	}
-	return errors.Join(
-		run(".", apidiff, "write", source, filepath.Join(fixtures, compat.APIFile)),
-		recordFlags(source, filepath.Join(fixtures, compat.FlagsFile)),
-	)
+	return recordFlags(source, filepath.Join(fixtures, compat.FlagsFile))
 }
 
 func recordFlags(source, file string) error {

@@ -1,3 +1,0 @@
-package suite_test
-
-var _ = removed
