@@ -25,10 +25,11 @@ type Inspection struct {
 // Run writes the inspection to stdout. The command-line parser, kong, calls it.
 func (i Inspection) Run() error {
 	limitMemory()
-	return i.write(os.Stdout)
+	return i.Write(os.Stdout)
 }
 
-func (i Inspection) write(out io.Writer) error {
+// Write writes the inspection to out.
+func (i Inspection) Write(out io.Writer) error {
 	dir, err := wal.Dir(i.Dir)
 	switch {
 	case err != nil:

@@ -27,7 +27,7 @@ func writtenState(t *testing.T, dir string) (string, error) {
 	}
 	before := files()
 	var out strings.Builder
-	err := Inspection{Dir: dir, State: true}.write(&out)
+	err := Inspection{Dir: dir, State: true}.Write(&out)
 	if files() != before {
 		t.Errorf("%s has changed", dir)
 	}

@@ -1,6 +1,7 @@
 package maelstrom
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -41,4 +42,10 @@ func adoptFormat2(old *wal.Format2, o Options, voters []raft.NodeID) error {
 	}
 	old.Cluster = o.ClusterName
 	return nil
+}
+
+// withRunID returns the options with the cluster's name that --run-id gives, if any.
+func (o Options) withRunID() Options {
+	o.ClusterName = cmp.Or(o.RunID, o.ClusterName)
+	return o
 }

@@ -1,6 +1,7 @@
 package maelstrom
 
 import (
+	"errors"
 	"log/slog"
 	"strings"
 	"testing"
@@ -61,5 +62,17 @@ func TestFormat2Commands(t *testing.T) {
 	}
 	if builtin.ConvertFormat2(&wal.Format2{Snapshot: raft.Snapshot{State: []byte{2}}}, quiet) == nil {
 		t.Error("an unreadable snapshot is migrated")
+	}
+}
+
+func TestRunIDRefusesTheDirectoryOfAnotherRun(t *testing.T) {
+	dir := t.TempDir()
+	for range 2 {
+		_, _, err := converse(Options{DataDir: dir, RunID: "first"}, "n1", initOne)
+		must(t, err)
+	}
+	_, _, err := converse(Options{DataDir: dir, RunID: "second"}, "n1", initOne)
+	if !errors.As(err, new(*wal.IdentityError)) {
+		t.Errorf("got %v, want an IdentityError", err)
 	}
 }

@@ -101,7 +101,6 @@ func (a app) runServer(ctx context.Context, t transport.Options, out io.Writer) 
 	defer stderr.Close()
 	log := stderr.Logger(a.LogLevel)
 	start := func(c backend.Cluster) (backend.Backend, error) {
-		a.warnOfRetiredFlags(log)
 		for _, flag := range replaced {
 			log.Warn(flag + " has no effect after --: give it to serve itself")
 		}
@@ -139,7 +138,7 @@ func (o Options) forServer(t transport.Options) Options {
 	if o.EarlyCommit == nil { // between nearby machines, a message takes less time than a sync
 		o.EarlyCommit = new(bool)
 	}
-	return o.withAliases()
+	return o.withRunID()
 }
 
 // initialVoters returns the initial voters that the node's data directory records, or nil for a new

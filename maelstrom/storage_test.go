@@ -60,7 +60,7 @@ func TestWritesSurviveARestart(t *testing.T) {
 		t.Errorf("answered %q, %v", answers, err)
 	}
 	var out strings.Builder
-	if err := (Inspection{Dir: o.DataDir, Entries: true}).write(&out); err != nil || !strings.Contains(out.String(), `"key":"x","value":[1]`) {
+	if err := (Inspection{Dir: o.DataDir, Entries: true}).Write(&out); err != nil || !strings.Contains(out.String(), `"key":"x","value":[1]`) {
 		t.Errorf("inspected: %v\n%s", err, out.String())
 	}
 }

@@ -36,8 +36,7 @@ func initIn(dir string) error {
 // inspect returns the output of the command inspect for a directory of the site.
 func (s *site) inspect(dir string) (string, error) {
 	var out strings.Builder
-	// Inspect is deprecated, but Inspection.Run writes to os.Stdout, which parallel tests share.
-	err := maelstrom.Inspect(s.path(dir), &out, false)
+	err := maelstrom.Inspection{Dir: s.path(dir)}.Write(&out)
 	return out.String(), err
 }
 

@@ -47,19 +47,6 @@ func tryLease(port int) io.Closer {
 	return lease
 }
 
-// FreePort returns a port that is free on a host, and below the ephemeral ones.
-//
-// Deprecated: another test may take that port. Use [Rig.Port].
-func FreePort(host string) (port string) {
-	for range 100 {
-		port = strconv.Itoa(firstPort + rand.N(lastPort-firstPort+1))
-		if canListen(net.JoinHostPort(host, port)) {
-			break
-		}
-	}
-	return port
-}
-
 func canListen(address string) bool {
 	l, err := net.Listen("tcp", address)
 	return err == nil && l.Close() == nil

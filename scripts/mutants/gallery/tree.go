@@ -32,7 +32,7 @@ type verdict struct {
 const caughtWord = "caught"
 
 // parts lists the files and directories that bugs change and their tests read.
-var parts = []string{"go.mod", "go.sum", "main.go", "internal", "raft", "kv", "maelstrom", "scripts/short"}
+var parts = []string{"go.mod", "go.sum", "main.go", "internal", "raft", "kv", "maelstrom"}
 
 func moduleRoot(ctx context.Context) (string, error) {
 	out, err := exec.CommandContext(ctx, "go", "list", "-m", "-f", "{{.Dir}}").Output()

@@ -31,16 +31,6 @@ const (
 	Forgotten = "forgotten-element" // a node returned it, then stopped returning it
 )
 
-// LookAtReads and PassItOn are meanings of Lost that earlier releases stored.
-//
-// Deprecated: the checker guesses no cause, so no anomaly has these meanings.
-const (
-	LookAtReads = "The last read of a node lacks what it had acknowledged or returned before. Does the node " +
-		"keep everything, and does a read return all that it has?"
-	PassItOn = "What a node acknowledged did not reach all others, although no fault was at work. " +
-		"Does a node pass on what it gets from another one, and to everybody who may lack it?"
-)
-
 // Check returns the official and the strict result for a set that every node replicates. h supplies
 // the nodes and the faults. noun is the workload's word for an element.
 func Check(h *history.History, noun string, adds []Add, reads []Read) checker.Result {
