@@ -16,6 +16,7 @@ import (
 	"maelraft/maelstrom/cli"
 	"maelraft/maelstrom/workbench/internal/browse"
 	"maelraft/maelstrom/workbench/internal/exit"
+	"maelraft/maelstrom/workbench/internal/options"
 )
 
 // BrowseCommand is the command line of maelraft browse and of maelstrom serve.
@@ -41,11 +42,11 @@ func (c BrowseCommand) serve(ctx context.Context, stdout io.Writer) error {
 	missing := errors.Is(err, fs.ErrNotExist)
 	switch {
 	case c.Store == "":
-		return &OptionError{Option: "--store", Why: "it must not be empty"}
+		return &options.Error{Option: "--store", Why: "it must not be empty"}
 	case err != nil && !missing:
-		return &OptionError{Option: "--store", Why: err.Error()}
+		return &options.Error{Option: "--store", Why: err.Error()}
 	case err == nil && !info.IsDir():
-		return &OptionError{Option: "--store", Why: store + " is not a directory"}
+		return &options.Error{Option: "--store", Why: store + " is not a directory"}
 	}
 	listener, err := c.listen()
 	if err != nil {
@@ -67,11 +68,11 @@ func (c BrowseCommand) serve(ctx context.Context, stdout io.Writer) error {
 
 func (c BrowseCommand) listen() (net.Listener, error) {
 	if c.Host == "" { // net.Listen would listen on all addresses
-		return nil, &OptionError{Option: "--host", Why: "it must not be empty"}
+		return nil, &options.Error{Option: "--host", Why: "it must not be empty"}
 	}
 	if c.Port < 0 || c.Port > math.MaxUint16 {
 		why := fmt.Sprintf("it must be between 0 and %d, got %d", math.MaxUint16, c.Port)
-		return nil, &OptionError{Option: "--port", Why: why}
+		return nil, &options.Error{Option: "--port", Why: why}
 	}
 	listener, err := net.Listen("tcp", net.JoinHostPort(c.Host, strconv.Itoa(c.Port)))
 	switch {

@@ -15,7 +15,9 @@ import (
 
 	"maelraft/maelstrom/cli"
 	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/internal/options"
 	"maelraft/maelstrom/workbench/internal/resultfile"
+	"maelraft/maelstrom/workbench/internal/store"
 )
 
 func TestServeHasMaelstromsFlags(t *testing.T) {
@@ -70,7 +72,7 @@ func TestBrowse(t *testing.T) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		t.Fatal(err)
 	}
-	r := Result{Options: Options{NodeCount: 7, Nemesis: "pause"}, Challenge: "3b"}
+	r := store.Result{Options: options.Flags{NodeCount: 7, Nemesis: "pause"}, Challenge: "3b"}
 	r.Verdict, r.Reasons, r.Seed = checker.Invalid, []string{"a reason"}, 1<<64-1
 	r.Figures.Operations.Total, r.Figures.Operations.OK = 31, 29
 	text, _ := json.Marshal(r) // a result has a JSON form

@@ -17,6 +17,7 @@ import (
 	"maelraft/maelstrom/workbench/internal/check"
 	"maelraft/maelstrom/workbench/internal/exit"
 	"maelraft/maelstrom/workbench/internal/judge"
+	"maelraft/maelstrom/workbench/internal/options"
 	"maelraft/maelstrom/workbench/internal/wording"
 	"maelraft/maelstrom/workbench/report"
 )
@@ -110,7 +111,7 @@ func Check(ctx context.Context, opts CheckOptions, stdout io.Writer) (CheckResul
 		return CheckResult{}, errors.New("no history was given")
 	}
 	if err := opts.validate(); err != nil {
-		return CheckResult{}, &OptionError{Option: "check", Why: err.Error()}
+		return CheckResult{}, &options.Error{Option: "check", Why: err.Error()}
 	}
 	sources := make([]check.Source, len(opts.Files))
 	for i, file := range opts.Files { // fail on a bad path before a slow check starts

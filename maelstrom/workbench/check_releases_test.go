@@ -14,13 +14,14 @@ import (
 
 	"golang.org/x/text/encoding/unicode"
 
+	"maelraft/maelstrom/workbench/internal/exit"
 	"maelraft/maelstrom/workbench/internal/options"
 )
 
 var releasedPrograms = flag.String("releases", "", "compare check with these binaries, as in a,b")
 
 // exitCodesByRank lists the exit codes of check, from the best one for a legal history.
-var exitCodesByRank = []int{ExitValid, ExitUnknown, ExitInvalid, ExitBadArguments}
+var exitCodesByRank = []int{exit.Valid, exit.Unknown, exit.Invalid, exit.BadArguments}
 
 // Each workload gets 200 legal histories, in the forms of docs/bench/reference/histories.md.
 func TestNoLegalHistoryFaresWorseThanInARelease(t *testing.T) {
@@ -35,7 +36,7 @@ func TestNoLegalHistoryFaresWorseThanInARelease(t *testing.T) {
 			opts := optionsFor(h)
 			opts.Workload = workload
 			opts.Files = []string{writeFile(c.T, c.dir, "history", drawEncoding(h, text))}
-			today := ExitBadArguments
+			today := exit.BadArguments
 			if r, err := Check(c.Context(), opts, io.Discard); err == nil {
 				today = r.ExitCode()
 			}

@@ -14,6 +14,7 @@ import (
 
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/history"
+	"maelraft/maelstrom/workbench/internal/exit"
 	"maelraft/maelstrom/workbench/internal/store"
 	"maelraft/maelstrom/workbench/report"
 )
@@ -96,31 +97,31 @@ func TestCheckReports(t *testing.T) {
 		last  string
 		words []string
 	}{
-		{"valid", CheckOptions{Files: []string{valid}}, ExitValid, report.LineValid, []string{
+		{"valid", CheckOptions{Files: []string{valid}}, exit.Valid, report.LineValid, []string{
 			valid + ": 2 operations\n", "Checker: no anomalies found\n", "Verdict: valid\n",
 		}},
-		{"strictly invalid", CheckOptions{Files: []string{lie}}, ExitInvalid, report.LineInvalid, []string{
+		{"strictly invalid", CheckOptions{Files: []string{lie}}, exit.Invalid, report.LineInvalid, []string{
 			"key-does-not-exist 1", "no anomalies found by Maelstrom's rules, anomalies found by the strict rules\n", "read: no such key",
 			"Not valid: not-linearizable (1)",
 		}},
-		{"strictly invalid, with quirks", CheckOptions{Files: []string{lie}, MaelstromQuirks: true}, ExitValid, report.LineValid, []string{
+		{"strictly invalid, with quirks", CheckOptions{Files: []string{lie}, MaelstromQuirks: true}, exit.Valid, report.LineValid, []string{
 			"read: no such key", "Not valid if judged strictly: ", "Verdict: valid as Maelstrom judges, invalid as judged strictly",
 		}},
-		{"invalid", CheckOptions{Files: []string{stale}, MaelstromQuirks: true}, ExitInvalid, report.LineInvalid, []string{
+		{"invalid", CheckOptions{Files: []string{stale}, MaelstromQuirks: true}, exit.Invalid, report.LineInvalid, []string{
 			"Checker: anomalies found\n", "write 2: ok", "read 1: ok",
 		}},
-		{"no success", CheckOptions{Files: []string{useless}}, ExitInvalid, report.LineInvalid, []string{
+		{"no success", CheckOptions{Files: []string{useless}}, exit.Invalid, report.LineInvalid, []string{
 			"Checker: no anomalies found\n", "no cas operation succeeded (1 tried)",
 		}},
-		{"nothing", CheckOptions{Files: []string{empty}}, ExitUnknown, report.LineUnknown, []string{"no operation was issued"}},
-		{"the worst counts", CheckOptions{Files: []string{valid, stale, empty}}, ExitInvalid, report.LineInvalid, []string{valid, stale, empty}},
+		{"nothing", CheckOptions{Files: []string{empty}}, exit.Unknown, report.LineUnknown, []string{"no operation was issued"}},
+		{"the worst counts", CheckOptions{Files: []string{valid, stale, empty}}, exit.Invalid, report.LineInvalid, []string{valid, stale, empty}},
 		{
 			"models unknown",
 			CheckOptions{Files: []string{"workload/rwregister/testdata/txn-rw-register-parrot.edn.gz"}},
-			ExitInvalid, report.LineInvalid,
+			exit.Invalid, report.LineInvalid,
 			[]string{"Note: transactions are checked against strict-serializable because"},
 		},
-		{"quiet", CheckOptions{Files: []string{stale, valid}, Quiet: true}, ExitInvalid, report.LineInvalid, nil},
+		{"quiet", CheckOptions{Files: []string{stale, valid}, Quiet: true}, exit.Invalid, report.LineInvalid, nil},
 	} {
 		var out bytes.Buffer
 		r, err := Check(t.Context(), c.opts, &out)

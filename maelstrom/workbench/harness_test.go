@@ -29,4 +29,6 @@ func writeFile(t *testing.T, dir, name, text string) string {
 }
 
 // with returns the default options, with every non-zero field of more copied over them.
-func with(more Options) Options { return Options(options.Default().With(options.Flags(more))) }
+func with(more options.Flags) options.Request {
+	return options.Request{Flags: options.Default().With(more)}
+}

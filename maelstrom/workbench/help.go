@@ -81,7 +81,7 @@ func writeHelp(w io.Writer, topic string, commands []string) error {
 		writeRule(b, topic)
 	case !slices.Contains(topics, topic):
 		known := slices.Concat(topics, scenario.Names(), raftcheck.RuleNames(), commands)
-		return &OptionError{
+		return &options.Error{
 			Option: "help " + topic,
 			Why: "unknown topic" + suggest.DidYouMean(topic, known) +
 				"; the topics are " + strings.Join(topics, ", ") +

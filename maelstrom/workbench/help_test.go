@@ -22,6 +22,7 @@ import (
 	"maelraft/maelstrom/workbench/internal/inprocess"
 	"maelraft/maelstrom/workbench/internal/options"
 	"maelraft/maelstrom/workbench/internal/raftmsg"
+	"maelraft/maelstrom/workbench/internal/series"
 	"maelraft/maelstrom/workbench/network/services"
 	"maelraft/maelstrom/workbench/process"
 	"maelraft/maelstrom/workbench/protocol"
@@ -45,7 +46,7 @@ func TestHelpHasAllRequests(t *testing.T) {
 			_, answered, _ := h.Answer(asked)
 			return answered, err
 		})
-		w := with(Options{Workload: name}).request().Preview().Load.New()
+		w := with(options.Flags{Workload: name}).Preview().Load.New()
 		draws := rand.New(rand.NewPCG(1, 2))
 		all := w.Setup()
 		for range short.Runs[uint64](2000) {
@@ -68,7 +69,7 @@ func TestHelpHasAllRequests(t *testing.T) {
 func TestHelpOnInit(t *testing.T) {
 	var mu sync.Mutex
 	var got []string
-	o := with(Options{Workload: "echo", NodeCount: 3, TimeLimit: 0.1, Store: t.TempDir()})
+	o := with(options.Flags{Workload: "echo", NodeCount: 3, TimeLimit: 0.1, Store: t.TempDir()})
 	o.Bin, _ = os.Executable()
 	o.Rate = 0
 	node := func(_ context.Context, in io.Reader, out, _ io.Writer) error {
@@ -85,7 +86,7 @@ func TestHelpOnInit(t *testing.T) {
 	var err error
 	synctest.Test(t, func(t *testing.T) {
 		ctx := inprocess.With(t.Context(), inprocess.Machine{Nodes: process.Function(node)})
-		_, err = Run(ctx, o, io.Discard)
+		_, err = series.Test(ctx, o, io.Discard)
 	})
 	if err != nil || !slices.Contains(got, exampleInit) {
 		t.Errorf("nodes got %q and not %s, and the test ended with %v", got, exampleInit, err)

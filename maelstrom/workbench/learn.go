@@ -11,6 +11,7 @@ import (
 	"maelraft/maelstrom/internal/base/suggest"
 	"maelraft/maelstrom/workbench/internal/course"
 	"maelraft/maelstrom/workbench/internal/exit"
+	"maelraft/maelstrom/workbench/internal/options"
 	"maelraft/maelstrom/workbench/internal/series"
 )
 
@@ -61,7 +62,7 @@ func findLesson(name string) (course.Lesson, error) {
 		names = append(names, l.Name)
 	}
 	why := "unknown lesson" + suggest.DidYouMean(name, names)
-	return lesson, &OptionError{
+	return lesson, &options.Error{
 		Option: "learn " + name,
 		Why:    why + "; the lessons are " + strings.Join(names, ", "),
 	}

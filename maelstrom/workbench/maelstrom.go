@@ -67,7 +67,7 @@ func MaelstromMain(args []string) {
 		if len(args) > 0 && !strings.HasPrefix(args[0], "-") {
 			fmt.Fprintf(os.Stderr, "%s: %v\n", maelstromName, unknownCommand(args[0], commands))
 		}
-		os.Exit(ExitBadArguments)
+		os.Exit(exit.BadArguments)
 	}
 	cli.RunArgs(parser, append([]string{args[0]}, flagsFirst(commands[i].Flags, args[1:])...))
 }

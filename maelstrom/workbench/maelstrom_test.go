@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"maelraft/maelstrom/cli"
+	"maelraft/maelstrom/workbench/internal/exit"
 	"maelraft/maelstrom/workbench/internal/options"
 )
 
@@ -63,22 +64,22 @@ func TestMaelstromRepeatCommand(t *testing.T) {
 
 func TestMaelstromRefusals(t *testing.T) {
 	for line, want := range map[string]int{
-		"-w echo":                                  ExitBadArguments,
-		"--bin b -w eco":                           ExitBadArguments,
-		"--bin b -w echo --node-count 0":           ExitBadArguments,
-		"--bin b -w echo --time-limit 1.5":         ExitBadArguments,
-		"--bin b -w echo --rate -1":                ExitBadArguments,
-		"--bin b -w echo --nemesis partition,loss": ExitBadArguments,
-		"--bin b -w echo --nemesis ,":              ExitBadArguments,
-		"--bin b -w echo --maelstrom-quirks":       ExitBadArguments,
-		"--bin b -w echo arg --topology":           ExitBadArguments,
-		"--bin b -w echo --nodes-file absent":      ExitCrashed,
-		"--bin b -w lin-kv":                        ExitCrashed, // 1n threads form no block
+		"-w echo":                                  exit.BadArguments,
+		"--bin b -w eco":                           exit.BadArguments,
+		"--bin b -w echo --node-count 0":           exit.BadArguments,
+		"--bin b -w echo --time-limit 1.5":         exit.BadArguments,
+		"--bin b -w echo --rate -1":                exit.BadArguments,
+		"--bin b -w echo --nemesis partition,loss": exit.BadArguments,
+		"--bin b -w echo --nemesis ,":              exit.BadArguments,
+		"--bin b -w echo --maelstrom-quirks":       exit.BadArguments,
+		"--bin b -w echo arg --topology":           exit.BadArguments,
+		"--bin b -w echo --nodes-file absent":      exit.Crashed,
+		"--bin b -w lin-kv":                        exit.Crashed, // 1n threads form no block
 	} {
 		_, err := parseMaelstrom(strings.Fields(line))
-		exit := &cli.ExitError{Code: ExitCrashed}
-		if errors.As(err, &exit); err == nil || exit.Code != want {
-			t.Errorf("%s: exit code %d, want %d: %v", line, exit.Code, want, err)
+		end := &cli.ExitError{Code: exit.Crashed}
+		if errors.As(err, &end); err == nil || end.Code != want {
+			t.Errorf("%s: exit code %d, want %d: %v", line, end.Code, want, err)
 		}
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"maelraft/maelstrom/internal/base/printable"
+	"maelraft/maelstrom/workbench/internal/options"
 	"maelraft/maelstrom/workbench/internal/replay"
 	"maelraft/maelstrom/workbench/internal/virtual"
 	"maelraft/maelstrom/workbench/protocol"
@@ -101,7 +102,7 @@ func withDebugger(
 	debugged, wrapper, _ := strings.Cut(debug, "=")
 	if !slices.Contains(nodes, debugged) {
 		why := "the nodes of this schedule are " + strings.Join(nodes, ", ")
-		return program, &OptionError{Option: "--debug " + debugged, Why: why}
+		return program, &options.Error{Option: "--debug " + debugged, Why: why}
 	}
 	program.Timeout = virtual.NoTimeout
 	program.Stderr = func(node string) io.Writer {

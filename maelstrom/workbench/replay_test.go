@@ -9,6 +9,7 @@ import (
 	"maelraft/internal/short"
 	"maelraft/maelstrom/cli"
 	"maelraft/maelstrom/internal/base/printable"
+	"maelraft/maelstrom/workbench/internal/options"
 	"maelraft/maelstrom/workbench/internal/replay"
 	"maelraft/maelstrom/workbench/internal/shell"
 	"maelraft/maelstrom/workbench/internal/virtual"
@@ -62,7 +63,7 @@ func TestRaftNamesReachTheReplay(t *testing.T) {
 	if err != nil || !strings.Contains(command, names) {
 		t.Errorf("got %s, %v", command, err)
 	}
-	if with(Options{RaftNames: "push=?"}).Validate() == nil {
+	if with(options.Flags{RaftNames: "push=?"}).Validate() == nil {
 		t.Error("a draft was accepted as the names")
 	}
 }

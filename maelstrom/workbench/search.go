@@ -49,7 +49,7 @@ func (c SearchCommand) search(ctx context.Context, out *report.Printer, s *virtu
 	}
 	if c.Clusters < 0 {
 		option := fmt.Sprint("--clusters ", c.Clusters)
-		return &OptionError{Option: option, Why: "it must not be negative"}
+		return &options.Error{Option: option, Why: "it must not be negative"}
 	}
 	if s.ClockDrift, err = parseClockDrift(c.ClockDrift); err != nil {
 		return err
@@ -107,7 +107,7 @@ func parseClockDrift(text string) (int, error) {
 	}
 	why := fmt.Sprintf("it must be a whole percentage from 0%% to %d%%, such as 30%%: how much "+
 		"faster some clocks run than the others", virtual.MaxDrift)
-	return 0, &OptionError{Option: "--clock-drift " + text, Why: why}
+	return 0, &options.Error{Option: "--clock-drift " + text, Why: why}
 }
 
 // describeShrinking returns the line before the story of a finding.

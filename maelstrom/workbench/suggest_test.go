@@ -9,12 +9,15 @@ import (
 
 	"maelraft/maelstrom/cli"
 	"maelraft/maelstrom/internal/base/suggest"
+	"maelraft/maelstrom/workbench/internal/options"
 	"maelraft/maelstrom/workbench/internal/raftcheck"
 	"maelraft/maelstrom/workbench/internal/scenario"
+	"maelraft/maelstrom/workbench/internal/series"
 )
 
 func TestUnknownNamesGetSuggestions(t *testing.T) {
-	_, challenge := RunChallenge(t.Context(), "election", DefaultOptions(), nil, io.Discard)
+	job := series.Job{Request: with(options.Flags{}), Challenge: "election"}
+	_, challenge := job.RunChallenge(t.Context(), io.Discard)
 	_, lesson := findLesson("repair")
 	commands := cli.NewParser(maelstromName, &MaelstromCommands{}).Model.Children
 	for want, err := range map[string]error{
@@ -23,10 +26,10 @@ func TestUnknownNamesGetSuggestions(t *testing.T) {
 		"did you mean raft-election?":     challenge,
 		"did you mean log-repair?":        lesson,
 		"did you mean one-vote-per-term?": WriteHelp(io.Discard, "one-vote-per-trem"),
-		"did you mean figure-8?":          with(Options{Scenario: "election,figure8"}).Validate(),
-		"did you mean kafka?":             with(Options{Workload: "Kafka"}).Validate(),
-		"did you mean partition?":         with(Options{Nemesis: "kill,partiton"}).Validate(),
-		"use --challenge raft":            with(Options{Workload: "raft"}).Validate(),
+		"did you mean figure-8?":          with(options.Flags{Scenario: "election,figure8"}).Validate(),
+		"did you mean kafka?":             with(options.Flags{Workload: "Kafka"}).Validate(),
+		"did you mean partition?":         with(options.Flags{Nemesis: "kill,partiton"}).Validate(),
+		"use --challenge raft":            with(options.Flags{Workload: "raft"}).Validate(),
 	} {
 		if !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("got %v, want %q", err, want)

@@ -11,6 +11,7 @@ import (
 	"maelraft/maelstrom/internal/base/printable"
 	"maelraft/maelstrom/internal/base/signals"
 	"maelraft/maelstrom/workbench/internal/exit"
+	"maelraft/maelstrom/workbench/internal/options"
 	"maelraft/maelstrom/workbench/internal/series"
 	"maelraft/maelstrom/workbench/internal/shell"
 	"maelraft/maelstrom/workbench/report"
@@ -22,22 +23,25 @@ type TestCommand struct {
 	JSON      bool   `name:"json" help:"Print the result as one JSON document on stdout, for CI and autograders, and all other output on stderr."`
 	Seeds     string `help:"Run a campaign: one test for each seed of a range such as 1..100, then a summary with a command to repeat each failure (docs/bench/campaigns.md)." placeholder:"A..B"`
 	Parallel  int    `help:"With --seeds: number of tests to run at a time." default:"1" placeholder:"N"`
-	Options   `embed:""`
-	parserHooks
+
+	options.Flags `embed:""`
+
+	// Job is what the command line asks for. Validate sets it.
+	Job series.Job `kong:"-"`
 }
 
-// job returns what the command line asks for.
-func (t TestCommand) job(command *kong.Context) series.Job {
-	j := series.Job{
-		Request: t.request(), Challenge: t.Challenge, Seeds: t.Seeds, Parallel: t.Parallel,
-		Runner: series.Test,
+// Validate reads the plan, and checks the flags with the defaults of their tests. kong calls it.
+func (t *TestCommand) Validate(command *kong.Context) error {
+	t.Job = series.Job{
+		Request:   options.Request{Flags: t.Flags}.ReadPlan(),
+		Challenge: t.Challenge, Seeds: t.Seeds, Parallel: t.Parallel, Runner: series.Test,
 	}
 	for _, p := range command.Path {
 		if p.Flag != nil {
-			j.Given = append(j.Given, "--"+p.Flag.Name)
+			t.Job.Given = append(t.Job.Given, "--"+p.Flag.Name)
 		}
 	}
-	return j
+	return t.Job.Validate()
 }
 
 // Refused prints the document of --json for a command line that was parsed but is not valid.
@@ -49,14 +53,14 @@ func (t TestCommand) Refused(err error) {
 }
 
 // Run runs the tests that the command line selects. kong calls it.
-func (t TestCommand) Run(command *kong.Context) error {
+func (t TestCommand) Run() error {
 	ctx, stop := signals.Attended()
 	defer stop()
 	text := os.Stdout
 	if t.JSON {
 		text = os.Stderr
 	}
-	job := t.job(command)
+	job := t.Job
 	job.Added.Program = shell.ProgramOf(os.Args[0])
 	reported := false
 	if !t.Quiet {

@@ -187,7 +187,7 @@ func Sightings(calls []*Call) []sighting {
 }
 
 // OptionError reports an option that is invalid or that the program under test does not support.
-// The command exits with workbench.ExitBadArguments.
+// The command exits with code 254.
 type OptionError struct {
 	// Option is the option as it was given, and Why is the problem with it.
 	Option, Why string

@@ -25,7 +25,9 @@ func TestRunChallengeKeepsGivenFlags(t *testing.T) {
 	o, out := toyOptions(t, 0.01), &strings.Builder{}
 	o.Rate, o.NodeArgs = 0, []string{toyFlag, "none"}
 	given := []string{"--rate", "--time-limit"}
-	code, err := workbench.RunChallenge(t.Context(), "1", workbench.Options(o.Flags), given, out)
+	job := series.Job{Request: o, Given: given, Challenge: "1", Runner: series.Test}
+	grades, err := job.RunChallenge(t.Context(), out)
+	code := exit.Code(grades.Verdict())
 	if notPassed := code == exit.Invalid || code == exit.Unknown; !notPassed || err != nil {
 		t.Fatalf("got exit code %d and error %v, want 1 or 2:\n%s", code, err, out)
 	}
@@ -77,7 +79,7 @@ func TestStoppedChallengeHasNoVerdict(t *testing.T) {
 		defer time.AfterFunc(22*time.Second, stop).Stop() // while the last cut outlasts the load
 		ctx = onMachine(ctx, launchSketch(broadcastReplica(gossiping)))
 		o, out := toyOptions(t, 0), &strings.Builder{}
-		_, err := workbench.RunChallenge(ctx, "3c", workbench.Options(o.Flags), nil, out)
+		_, err := series.Job{Request: o, Challenge: "3c", Runner: series.Test}.RunChallenge(ctx, out)
 		if !errors.Is(err, context.Canceled) {
 			t.Errorf("the error is %v", err)
 		}

@@ -113,28 +113,9 @@ func TestEachTestOfASeriesGetsThePlanOfAPipe(t *testing.T) {
 	}
 }
 
-// Unlike a Go program, the command cannot have read the pipe before.
 func TestCommandAcceptsAnEmptyPipe(t *testing.T) {
 	t.Parallel()
 	flags := echoFlags + "--time-limit 1 --nemesis-plan " + pipePlan(t, "")
 	_, text := mustType(t, flags, pingers("", time.Second))
 	wantInAnswer(t, text, "The plan has no fault.")
-}
-
-func TestProgramLeavesAPipeToRun(t *testing.T) {
-	t.Parallel()
-	o, nodes := planOptions(t, 3, ""), using(pingers("", time.Second))
-	o.NemesisPlan = pipePlan(t, "1 2 kill n0")
-	if err := o.Validate(); err != nil || !o.Kills() {
-		t.Errorf("Validate returns %v, and Kills %v", err, o.Kills())
-	}
-	_, text := mustRun(t, "", o, nodes)
-	wantInAnswer(t, text, "Withstood 1 fault")
-	if _, _, err := run(t, "", o, nodes); !strings.Contains(fmt.Sprint(err), "pipe is empty") {
-		t.Errorf("the second test returns %v", err)
-	}
-	o.NemesisPlan = pipePlan(t, "1 2 kill n7")
-	if _, _, err := run(t, "", o, nodes); !strings.Contains(fmt.Sprint(err), "unknown node") {
-		t.Errorf("a wrong plan gives %v", err)
-	}
 }

@@ -30,21 +30,10 @@ func parseTest(flags string) (series.Job, error) {
 	var commands struct {
 		Test workbench.TestCommand `cmd:""`
 	}
-	parsed, err := cli.NewParser("maelraft", &commands).Parse(strings.Fields("test " + flags))
-	if err != nil {
+	if _, err := cli.NewParser("maelraft", &commands).Parse(strings.Fields("test " + flags)); err != nil {
 		return series.Job{}, cli.BadArguments(err)
 	}
-	c := commands.Test
-	j := series.Job{
-		Request: options.NewRequest(Flags(c.Options)), Runner: series.Test,
-		Challenge: c.Challenge, Seeds: c.Seeds, Parallel: c.Parallel,
-	}
-	for _, p := range parsed.Path {
-		if p.Flag != nil {
-			j.Given = append(j.Given, "--"+p.Flag.Name)
-		}
-	}
-	return j, nil
+	return commands.Test.Job, nil
 }
 
 // maelstromOptions returns the request of maelstrom test, with a store of the test's own.

@@ -15,7 +15,6 @@ import (
 	"time"
 
 	"maelraft/internal/short"
-	"maelraft/maelstrom/workbench"
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/faults"
 	"maelraft/maelstrom/workbench/history"
@@ -170,7 +169,10 @@ func TestPartitionedToy(t *testing.T) {
 // checkStore verifies the files that a test stored.
 func checkStore(t *testing.T, r Result) {
 	t.Helper()
-	var back workbench.Result
+	var back struct {
+		report.Result
+		Options Flags
+	}
 	decode(t, readFile(t, r.Store, resultfile.Name), &back)
 	if back.Figures.Operations.Total != r.Figures.Operations.Total || back.Options.Seed != r.Seed ||
 		back.Begun.IsZero() {

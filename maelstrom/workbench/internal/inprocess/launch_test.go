@@ -6,23 +6,23 @@ import (
 	"sync"
 
 	"maelraft/maelstrom"
-	"maelraft/maelstrom/workbench"
+	"maelraft/maelstrom/workbench/internal/options"
 	"maelraft/maelstrom/workbench/process"
 )
 
 // launchOwnNode starts maelraft's own nodes. The last argument, if any, is their data directory.
-func launchOwnNode(o workbench.Options) process.Launcher {
+func launchOwnNode(o options.Flags) process.Launcher {
 	return func(dir string, args []string) (*process.Running, error) {
-		options := maelstrom.Options{
+		node := maelstrom.Options{
 			Workload: o.Workload, Seed: o.Seed, Thrifty: true, Copies: true,
 		}
 		if len(args) > 0 {
-			options.DataDir = args[len(args)-1]
+			node.DataDir = args[len(args)-1]
 		}
 		var p pauser
 		serve := func(ctx context.Context, in io.Reader, out, log io.Writer) error {
 			in, out = pausedInput{ctx, &p, in}, pausedOutput{ctx, &p, out}
-			return maelstrom.Serve(in, out, log, options)
+			return maelstrom.Serve(in, out, log, node)
 		}
 		r, err := process.Function(serve)(dir, args)
 		if err == nil {

@@ -14,9 +14,11 @@ import (
 	"testing/synctest"
 
 	"maelraft/internal/short"
-	"maelraft/maelstrom/workbench"
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/internal/inprocess"
+	"maelraft/maelstrom/workbench/internal/options"
+	"maelraft/maelstrom/workbench/internal/series"
+	"maelraft/maelstrom/workbench/internal/store"
 	"maelraft/maelstrom/workbench/network"
 	"maelraft/maelstrom/workbench/report"
 )
@@ -49,7 +51,7 @@ func TestOwnNode(t *testing.T) {
 		t.Run(fmt.Sprintf("%d nodes, %d ms, %s", c.nodes, c.latency, c.dist), func(t *testing.T) {
 			var runs []ownFigures
 			for seed := range *ownSeeds {
-				o := workbench.DefaultOptions()
+				o := options.Default()
 				o.Seed, o.MaelstromQuirks = seed+1, true
 				o.NodeCount, o.TimeLimit, o.Latency, o.LatencyDist = c.nodes, *ownSpan, c.latency, c.dist
 				o.Nemesis, o.NemesisInterval = "partition", 4
@@ -81,7 +83,7 @@ func TestScenariosAreReachedWithOwnNode(t *testing.T) {
 	for _, nodes := range []int{3, 4, 5, 6} {
 		for seed := range *scenarioSeeds {
 			t.Run(fmt.Sprintf("%d nodes/seed %d", nodes, seed+1), func(t *testing.T) {
-				o := workbench.DefaultOptions()
+				o := options.Default()
 				o.NodeCount, o.Rate, o.TimeLimit, o.Seed = nodes, 300, 55, seed+1
 				o.Scenario, o.DataFlag, o.Raft = "all", "--data-dir", true
 				for _, s := range runOwnNode(t, o).Scenarios {
@@ -105,7 +107,7 @@ func TestOwnNodeUnderPartialPartitions(t *testing.T) {
 			2s end partition leader
 			2s end partition n1 | n2 | n3 | n4`,
 	} {
-		o := workbench.DefaultOptions()
+		o := options.Default()
 		o.Seed, o.TimeLimit, o.Rate, o.Latency = 1, 6, 30, 10
 		o.NemesisPlan = filepath.Join(t.TempDir(), "plan.txt")
 		if err := os.WriteFile(o.NemesisPlan, []byte(plan), 0o644); err != nil {
@@ -119,7 +121,7 @@ func TestOwnNodeUnderPartialPartitions(t *testing.T) {
 }
 
 // runOwnNode runs a test in virtual time, which must be valid.
-func runOwnNode(t *testing.T, o workbench.Options) (r workbench.Result) {
+func runOwnNode(t *testing.T, o options.Flags) (r store.Result) {
 	o.Bin, o.Store = os.Args[0], t.TempDir()
 	if o.NemesisPlan == "" {
 		o.WatchLeader = "off"
@@ -128,7 +130,7 @@ func runOwnNode(t *testing.T, o workbench.Options) (r workbench.Result) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx := inprocess.With(t.Context(), inprocess.Machine{Nodes: launchOwnNode(o)})
 		var err error
-		if r, err = workbench.Run(ctx, o, &text); err != nil || r.Verdict != checker.Valid {
+		if r, err = series.Test(ctx, options.Request{Flags: o}, &text); err != nil || r.Verdict != checker.Valid {
 			t.Fatalf("seed %d: %s, %v\n%s", o.Seed, r.Verdict, err, &text)
 		}
 	})
@@ -137,7 +139,7 @@ func runOwnNode(t *testing.T, o workbench.Options) (r workbench.Result) {
 }
 
 // checkOutputSaysValid requires that the terminal, results.json and report.html agree on a pass.
-func checkOutputSaysValid(t *testing.T, text string, r workbench.Result) {
+func checkOutputSaysValid(t *testing.T, text string, r store.Result) {
 	t.Helper()
 	objects := regexp.MustCompile(`(?m)^(Not valid|Inconclusive):`).MatchString(text)
 	if objects || !strings.Contains(text, "Everything looks good!") {

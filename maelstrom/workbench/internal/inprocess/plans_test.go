@@ -17,6 +17,9 @@ import (
 	"maelraft/maelstrom/workbench"
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/internal/inprocess"
+	"maelraft/maelstrom/workbench/internal/options"
+	"maelraft/maelstrom/workbench/internal/series"
+	"maelraft/maelstrom/workbench/internal/store"
 )
 
 var (
@@ -144,7 +147,7 @@ func TestPlanWithoutAMajorityIsUnknown(t *testing.T) {
 
 // playPlan tests our node in virtual time, with a data directory, and requires that the stored run
 // gets the same verdict. It returns the bench's output.
-func playPlan(t *testing.T, plan, flags string) (r workbench.Result, output string) {
+func playPlan(t *testing.T, plan, flags string) (r store.Result, output string) {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "plan.txt")
 	if err := os.WriteFile(file, []byte(plan), 0o644); err != nil {
@@ -158,12 +161,12 @@ func playPlan(t *testing.T, plan, flags string) (r workbench.Result, output stri
 	if _, err := cli.NewParser("maelraft", &commands).Parse(args); err != nil {
 		t.Fatal(err)
 	}
-	o := commands.Test.Options
+	o := commands.Test.Flags
 	var text strings.Builder
 	synctest.Test(t, func(t *testing.T) {
 		var err error
 		ctx := inprocess.With(t.Context(), inprocess.Machine{Nodes: launchOwnNode(o)})
-		r, err = workbench.Run(ctx, o, &text)
+		r, err = series.Test(ctx, options.Request{Flags: o}, &text)
 		if err != nil {
 			t.Fatalf("%v; the plan:\n%s\n%s", err, plan, &text)
 		}

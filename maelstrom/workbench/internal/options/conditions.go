@@ -55,7 +55,7 @@ func (o Request) setupConditions(t spec.Test) []string {
 		lines = append(lines,
 			"state    use a new cluster: data left by an earlier test is reported as an anomaly")
 	}
-	if o.kills() && !o.hasDirectories() && len(o.Cluster) == 0 && o.Scenario == "" {
+	if o.Kills() && !o.hasDirectories() && len(o.Cluster) == 0 && o.Scenario == "" {
 		lines = append(lines, "state    a killed node restarts without its data, "+o.dataRemedy())
 	}
 	if t.Faults.Redeliver {

@@ -113,13 +113,8 @@ func (o Request) HasNodeArg(part string) bool {
 // hasDirectories reports whether each node is given a place of its own for its data.
 func (o Request) hasDirectories() bool { return o.DataFlag != "" || o.HasNodeArg("{node}") }
 
-// Kills reports whether nodes are killed and restarted. It is true for a plan in an unread pipe.
+// Kills reports whether nodes are killed and restarted. The plan must have been read.
 func (o Request) Kills() bool {
-	return o.hasUnreadStream() || o.ReadPlan().kills()
-}
-
-// kills is Kills without reading a file, because a printed command names another copy of the plan.
-func (o Request) kills() bool {
 	return o.hasKillingFault() || o.scenariosKill()
 }
 

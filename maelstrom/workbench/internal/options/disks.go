@@ -12,9 +12,6 @@ func (o Request) hasDiskFault() bool { return slices.ContainsFunc(o.faults(), fa
 
 // validateDisks rejects a fault of disks that could not take effect.
 func (o Request) validateDisks() error {
-	if o.hasUnreadStream() {
-		return nil // Resolve reads the plan, and validates again
-	}
 	o = o.ReadPlan()
 	getsDirectory := o.DataFlag != "" || (o.Bin == "" && !o.HasNodeArg("{node}"))
 	for _, fault := range o.faults() {

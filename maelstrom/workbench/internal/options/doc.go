@@ -3,6 +3,5 @@
 // A [Request] has the user's [Flags], and the [Additions] of a series or of the Maelstrom mode.
 // [Request.Resolve] validates it, reads its files, and returns a [spec.Test].
 //
-// [NewRequest], [ValidateOptions], [Flags.Redirect] and [Flags.KeepParsedPlan] serve only the
-// public type workbench.Options. docs/develop/architecture.md says how to add a flag.
+// docs/develop/architecture.md says how to add a flag.
 package options

@@ -20,8 +20,7 @@ const recoverySeconds = 5
 // or lie in store/latest, which the next test replaces.
 type planFile struct {
 	spec.Plan
-	err      error // why the file is no plan; Validate reports it
-	isStream bool  // the file cannot be read again
+	err error // why the file is no plan; Validate reports it
 }
 
 // ReadPlan returns the request with the content of NemesisPlan. It reads the file unless the
@@ -30,34 +29,11 @@ func (o Request) ReadPlan() Request {
 	if o.NemesisPlan == o.plan.Path {
 		return o
 	}
-	o.plan = planFile{Plan: spec.Plan{Path: o.NemesisPlan}, isStream: isStream(o.NemesisPlan)}
+	o.plan = planFile{Plan: spec.Plan{Path: o.NemesisPlan}}
 	if p := &o.plan; p.Path != "" {
 		if p.Text, p.err = faultplan.ReadFile(p.Path); p.err == nil {
 			p.Lines, p.err = faultplan.Parse(p.Text)
 		}
-	}
-	return o
-}
-
-// hasUnreadStream reports whether the plan has yet to be read from a pipe or a terminal. A method
-// that does not return the request must not read it.
-func (o Request) hasUnreadStream() bool {
-	return o.NemesisPlan != o.plan.Path && isStream(o.NemesisPlan)
-}
-
-// isStream reports whether a path names a pipe or a terminal, which can be read only once.
-func isStream(path string) bool {
-	info, err := os.Stat(path)
-	return err == nil && !info.Mode().IsRegular() && !info.IsDir()
-}
-
-// ReadPlanOfProgram is ReadPlan for a Go program, which may reuse its options. A pipe that an
-// earlier test has emptied must not give a test without faults.
-func (o Request) ReadPlanOfProgram() Request {
-	readsPipe := o.hasUnreadStream() && o.NemesisPlan != os.DevNull
-	o = o.ReadPlan()
-	if readsPipe && o.plan.Text == "" && o.plan.err == nil {
-		o.plan.err = errors.New("the pipe is empty; use a regular file for several tests")
 	}
 	return o
 }
@@ -97,8 +73,6 @@ func (o Request) validateFaultPlan() error {
 		return o.RefuseWithPlan("--nemesis")
 	case o.Scenario != "":
 		return o.RefuseWithPlan("--scenario")
-	case o.hasUnreadStream():
-		return nil // Resolve reads it, and validates again
 	}
 	if o = o.ReadPlan(); o.plan.err != nil {
 		return o.planError(o.plan.err)

@@ -15,8 +15,7 @@ const (
 	WatchOff  = "off"
 )
 
-// Flags has the fields of workbench.Options, so they are released. The tags make them the flags of
-// a kong command. Those that Maelstrom also has keep its names and meanings.
+// Flags are the flags of maelraft test. Those that Maelstrom also has keep its names and meanings.
 type Flags struct {
 	// Workload names the client load and its checker.
 	Workload string `help:"Workload: broadcast, echo, g-counter, g-set, kafka, lin-kv, pn-counter, txn-list-append, txn-rw-register or unique-ids." short:"w" default:"lin-kv" placeholder:"NAME"`
@@ -50,16 +49,11 @@ type Flags struct {
 	// LatencyDist is the distribution of that delay.
 	LatencyDist string `help:"Distribution of the delay: constant, uniform or exponential." default:"constant" enum:"constant,uniform,exponential"`
 	// Nemesis is a comma-separated list of the faults to inject. Its help lists the parser's
-	// variable "faults", which maelraft sets to [faults.Help]. A program that does not set it keeps
-	// the released text, so a new fault needs no change here.
-	Nemesis string `help:"Faults to inject, for example kill,partition: ${faults=partition (Maelstrom's four kinds), one-way (a node cannot receive, or cannot send), bridge (two halves share one node), leader-cut (isolate the leader), kill (and restart), pause, loss, duplicate, reorder, slow, membership (add and remove nodes; needs the admin protocol)}. Default: none." default:"none" placeholder:"LIST"`
+	// variable "faults", which maelraft sets to [faults.Help].
+	Nemesis string `help:"Faults to inject, for example kill,partition: ${faults=see the manual}. Default: none." default:"none" placeholder:"LIST"`
 	// NemesisInterval is the mean time between fault events, in seconds.
 	NemesisInterval float64 `help:"Mean duration of a fault, and of the gap between faults, in seconds (decimals allowed)." default:"10" unit:"s"`
 	// NemesisPlan is the path of a file with faults, which replace those that Nemesis would draw.
-	// The command line extends the default TimeLimit for a long plan, but Run does not.
-	//
-	// A pipe can be read only once, so Validate and Kills leave it to Run, which refuses a wrong
-	// plan. Run also refuses an empty pipe, such as one that an earlier call has read.
 	NemesisPlan string `help:"Inject the faults of a file, with lines such as '3s 6s partition leader' or '0s end loss 5%' (docs/bench/faults.md). A plan can also have 'wipe n0' and 'slow-disk n0 200ms'. Without --time-limit, the test lasts long enough for them. A test with --nemesis stores its faults in this form, as faults.txt." placeholder:"FILE" json:",omitempty"`
 	// Scenario is a comma-separated list of scenarios, or "all". They replace the random load.
 	Scenario string `help:"Instead of a random load, steer a Raft into situations that test its rules: all, or a list such as split-vote,figure-8 (docs/course/scenarios.md). Changes the defaults to 6 nodes and a --time-limit of 55; the test ends when the scenarios are done." placeholder:"LIST"`
@@ -112,8 +106,6 @@ type Flags struct {
 	Quiet bool `help:"Print only the verdict line. A test that fails also prints its seed on stderr."`
 	// NodeArgs are passed to every node unchanged.
 	NodeArgs []string `help:"Arguments for the nodes, after --. Nodes run in another directory, so use absolute paths." arg:"" optional:"" name:"node-args"`
-
-	carried carried // empty in a Request
 }
 
 // Default returns the values that the tags on Flags give as defaults.

@@ -31,7 +31,7 @@ func (o *Request) configureOwnNode() {
 	}
 	// A node that is killed needs a data directory. The cluster is named after the run, so that a
 	// node refuses the data of an earlier run.
-	if (o.kills() || o.hasDiskFault()) && o.DataFlag == "" {
+	if (o.Kills() || o.hasDiskFault()) && o.DataFlag == "" {
 		o.RunFlag = "--cluster-name"
 		if !o.HasNodeArg("{node}") {
 			o.DataFlag = "--data-dir"

@@ -17,7 +17,7 @@ import (
 // Resolve reads the plan, validates the request, finds its nodes, and describes the test. It draws
 // a seed if the request has none.
 func (o Request) Resolve() (_ spec.Test, err error) {
-	o = o.ReadPlanOfProgram()
+	o = o.ReadPlan()
 	if err := o.Validate(); err != nil {
 		return spec.Test{}, err
 	}
@@ -74,7 +74,7 @@ func (o Request) describe(cluster []*transport.Remote) spec.Test {
 		t.Nodes.MaelstromLauncher = true
 		t.Load.MaelstromPhases = true
 		t.Faults.AsMaelstrom = true
-		t.Faults.Redeliver = o.kills()
+		t.Faults.Redeliver = o.Kills()
 		t.Rules.CountsFinals = true
 		t.Rules.AcceptsEmpty = true
 		t.Rules.IgnoresStarvation = true
@@ -106,4 +106,10 @@ func (o Request) aimsAtLeader() bool {
 	drawn := o.drawnFaults()
 	drawsLeader := slices.ContainsFunc(drawn, faultplan.Kills) || slices.Contains(drawn, faults.Pause)
 	return o.needsLeader() || (drawsLeader && !o.MaelstromQuirks)
+}
+
+// returned returns the flags for the result of a test.
+func (o Request) returned(electionTimeout time.Duration) any {
+	o.ElectionTimeout = int(electionTimeout.Milliseconds())
+	return o.Flags
 }

@@ -120,7 +120,7 @@ func (o Request) newWorkload(threads int) workload.Workload {
 // forKills returns the variant of a workload for a test with kills, if this is one. Maelstrom has
 // no such variants, and scenarios choose their own operations.
 func (o Request) forKills(w workload.Workload) workload.Workload {
-	if o.MaelstromQuirks || o.Scenario != "" || !o.kills() {
+	if o.MaelstromQuirks || o.Scenario != "" || !o.Kills() {
 		return w
 	}
 	if aware, ok := w.(workload.KillAware); ok {

@@ -71,7 +71,8 @@ type bench struct {
 }
 
 // Test runs a test and writes a report to stdout. It returns after every process that it started
-// has exited. An error means that there is no verdict; see workbench.Run.
+// has exited. An error means that there is no verdict: a node failed to start or exited
+// (*process.CrashError), the store could not be written, or ctx was canceled before the load.
 func Test(ctx context.Context, t spec.Test, stdout io.Writer) (store.Result, error) {
 	b := &bench{
 		Evidence: judge.Evidence{Test: t}, workload: t.Load.New(),

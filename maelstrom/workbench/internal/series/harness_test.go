@@ -51,7 +51,7 @@ func parser() func(words []string) (Job, error) {
 			return j, err
 		}
 		j = Job{Challenge: c.Challenge, Seeds: c.Seeds, Parallel: c.Parallel}
-		j.Request = options.NewRequest(c.Flags).ReadPlan()
+		j.Request = options.Request{Flags: c.Flags}.ReadPlan()
 		for _, step := range parsed.Path {
 			if step.Flag != nil {
 				j.Given = append(j.Given, "--"+step.Flag.Name)

@@ -72,9 +72,9 @@ func (j Job) Run(ctx context.Context, text io.Writer) (Grades, error) {
 	return Grades{plainGrade(j.Workload, results, err)}, err
 }
 
-// RunChallenge is Run for a Go program: it adds none of the defaults of the command line.
+// RunChallenge runs the tests of a challenge. Unlike Run, it does not check the flags.
 func (j Job) RunChallenge(ctx context.Context, text io.Writer) (Grades, error) {
-	x := challengeRunner{j.ReadPlanOfProgram(), j.Given, j.Runner}
+	x := challengeRunner{j.Request, j.Given, j.Runner}
 	return x.grade(ctx, j.Challenge, text)
 }
 
@@ -91,7 +91,6 @@ func (j *Job) prepare() error {
 			Why:    "--bin must say which program is to be tested",
 		}
 	}
-	// A program with its own parser may have changed the options since they were parsed.
 	j.Request = j.ReadPlan()
 	if err := j.Validate(); err != nil {
 		return cli.BadArguments(err)
