@@ -17,9 +17,6 @@ const (
 // SetLimit makes Value, an integer from 1 to MaxLimit, the limit on the store's size in place of
 // MaxBytes. A store that exceeds the new limit keeps its keys. The limit is changed by a command so
 // that all replicas change it at the same point.
-//
-// Do not send it to a cluster that still has a node of release 2. That node would diverge, because
-// it does not know the command, and it refuses a snapshot that has another limit.
 const SetLimit Op = "set_limit"
 
 // Command is one operation on one key. It is a plain value and may be copied freely. Its JSON

@@ -19,8 +19,7 @@ groups:
       # This alert is about the symptom, whatever the cause. Its three conditions are:
       #
       # 1. At most half of the voters that hear a leader are ready. The others are left to
-      #    MaelraftNoLeader, since one of them may have been removed without learning of it. Up to
-      #    release 7 a node reports only whether it runs, which must do for readiness.
+      #    MaelraftNoLeader, since one of them may have been removed without learning of it.
       # 2. All requests since the previous scrape have failed. Only that shows a program of --bin
       #    that runs and does not answer. With rate, one failure would count for the whole range.
       #    The range holds two scrapes even if one is late. A series must still exist, because irate
@@ -29,7 +28,7 @@ groups:
       - alert: MaelraftNotServing
         expr: |
           avg by (job) (
-            (maelraft_node_ready or on (job, instance) maelraft_node_up)
+            maelraft_node_ready
             and on (job, instance) maelraft_raft_has_leader == 1
             unless on (job, instance) maelraft_raft_is_voter == 0
           ) <= 0.5

@@ -144,6 +144,9 @@ func (o *testProxy) reply(p sentAttempt, body string) {
 
 // replyWith answers an attempt with further fields, each of which follows a comma.
 func (o *testProxy) replyWith(p sentAttempt, fields string) {
+	if strings.Contains(fields, `"code":20,`) || strings.Contains(fields, `"code":22,`) {
+		fields += `,"final":true` // these are results of the state machine
+	}
 	o.send(p.to, "n3", fmt.Sprintf(`{"type":"proxy_ok","number":%d,"life":%d,"applied":%d%s}`,
 		p.Number, o.memberRun, o.applied, fields))
 }

@@ -107,18 +107,9 @@ var outages = []alertCase{
 		s.inject(applyHangs, "n1")
 	}, "service hangs", "NotServing"},
 	{"Apply hangs at one of two voters", deployment{nodes: "n1 n2"}, injecting(applyHangs, "n2"), "service hangs", "NotServing"},
-	{"Apply hangs under load in release 7", deployment{nodes: "n1", release7: "n1"}, func(s *scrapedCluster) {
-		s.request = anyWrite
-		s.inject(applyHangs, "n1")
-	}, "service hangs", "NotServing"},
 
 	{"all programs are down", threePrograms, injecting(programExits, "n1 n2 n3"), "not running", "NotServing"},
 	{"most programs are down", threePrograms, injecting(programExits, "n1 n2"), "not running", "NotServing"},
-	{
-		"all programs are down in release 7",
-		deployment{nodes: "n1 n2 n3", isProgram: true, release7: "n1 n2 n3"},
-		injecting(programExits, "n1 n2 n3"), "not running", "NotServing",
-	},
 	{
 		"the services have failed", threePrograms, func(s *scrapedCluster) {
 			s.inject(applyPanics, s.nodes)
@@ -174,7 +165,6 @@ var routines = []alertCase{
 	{"a program's error has no code", threePrograms, sending(`{"type":"error"}`), "Healthy", ""},
 	{"a rolling restart", threeVoters, rollingRestart, "Healthy", ""},
 	{"a rolling restart of programs", threePrograms, rollingRestart, "Healthy", ""},
-	{"a mixed cluster", deployment{nodes: "n1 n2 n3", release7: "n1 n2"}, rollingRestart, "Healthy", ""},
 	{"new nodes wait to be added", oneVoter, func(s *scrapedCluster) {
 		s.request = anyWrite
 		s.launch(launch{name: "n2", peers: []string{"n1", "n2"}})

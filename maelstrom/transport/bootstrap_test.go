@@ -122,23 +122,3 @@ func TestDifferentLists(t *testing.T) {
 		b.expect(t, 0, 0, 0)
 	})
 }
-
-// A node cannot become a member while a running peer lacks it in --peers.
-func TestNewMemberIsKnownToAll(t *testing.T) {
-	b := &bootstraps{counts: map[string]int{}}
-	inCluster(t, 3, func(c *config) {
-		b.own(c, []string{"n1", "n2"})
-		if c.name == "n2" {
-			c.nodes = []string{"n1", "n2"}
-		}
-	}, func(c *testCluster) {
-		c.ask("n3", `{"type":"add_voter","node":"n2"}`, 200, "")
-		c.ask("n3", `{"type":"add_voter","node":"n3"}`, 400, `n2 refuses: n2 has no \"n3\" among its --peers`)
-		const why = `n2 has no \"n3\" among its --peers: restart it`
-		c.ask("n1", `{"type":"add_voter","node":"n3"}`, 400, why)
-		c.ask("n1", `{"type":"replace","voters":["n1","n3"]}`, 400, why)
-		c.ask("n1", `{"type":"add_voter","node":"n2"}`, 200, "")
-		c.ask("n1", `{"type":"remove","node":"n3"}`, 200, "")
-		c.ask("n1", `{"type":"add_voter","node":"n9"}`, 200, "") // the node itself rejects this one
-	})
-}

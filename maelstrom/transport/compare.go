@@ -63,8 +63,6 @@ func (r *Remote) compare(ctx context.Context) (c backend.Comparison, err error) 
 	case http.StatusOK:
 		err = json.NewDecoder(io.LimitReader(response.Body, mesh.MaxLine)).Decode(&c)
 		return c, err
-	case http.StatusNotFound:
-		return c, errors.New("the leader runs an earlier release, which cannot compare")
 	}
 	return c, refusalIn(response)
 }

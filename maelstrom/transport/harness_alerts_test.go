@@ -176,7 +176,6 @@ type deployment struct {
 	nodes     string
 	isProgram bool
 	hasTLS    bool
-	release7  string // the nodes whose newer metrics are left out
 }
 
 // scrapedCluster is a cluster whose metrics are recorded.
@@ -276,12 +275,6 @@ func (s *scrapedCluster) fetchAll(portAndPath, body string) map[string]string {
 	return pages
 }
 
-// newerMetrics are those that release 7 lacks.
-var newerMetrics = []string{
-	"maelraft_node_ready", "maelraft_raft_is_voter", "maelraft_state_refuses_writes",
-	"maelraft_certificate_files_usable", "maelraft_service_errors_total",
-}
-
 // scrape records the metrics of all nodes several times.
 func (s *scrapedCluster) scrape(times int) {
 	for range times {
@@ -294,8 +287,7 @@ func (s *scrapedCluster) scrape(times int) {
 			for line := range strings.SplitSeq(page, "\n") {
 				series, value, _ := strings.Cut(line, " ")
 				metric, labels, _ := strings.Cut(strings.TrimSuffix(series, "}"), "{")
-				isLeftOut := strings.Contains(s.release7, name) && slices.Contains(newerMetrics, metric)
-				if strings.HasPrefix(metric, "maelraft_") && !isLeftOut {
+				if strings.HasPrefix(metric, "maelraft_") {
 					samples[fmt.Sprintf("%s{instance=%q,%s}", metric, name, labels)] = value
 				}
 			}

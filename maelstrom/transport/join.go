@@ -14,8 +14,6 @@ import (
 
 	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/base/datadir"
-	"maelraft/maelstrom/internal/base/jsonl"
-	"maelraft/maelstrom/internal/server/httpapi"
 	"maelraft/maelstrom/internal/server/join"
 )
 
@@ -188,7 +186,7 @@ func (m *member) maintainMembership(ctx context.Context, node backend.Backend) {
 	}
 	n := &join.Node{
 		Self: m.self(), InitialVoters: m.own.Founders, Fork: m.mesh.Fork(), Peers: m.addresses,
-		Call: m.endpoint.Call, MayDropAddresses: m.mesh.MayDropAddresses, Log: m.log,
+		Call: m.endpoint.Call, Log: m.log,
 	}
 	if len(n.InitialVoters) == 0 {
 		n.InitialVoters = started.InitialVoters()
@@ -233,26 +231,4 @@ func (m *member) serveJoin(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	n.ServeHTTP(w, r)
-}
-
-// checkRequest rejects a membership change that some member could not follow.
-func (m *member) checkRequest(request jsonl.Object) error {
-	if m.joining == nil || !carriesAddress(request) {
-		return m.checkNewMembers(request)
-	}
-	err := join.CheckReleases(m.mesh.Members(), m.mesh.MayDropAddresses)
-	if err != nil && !join.IsPermanent(err) {
-		return httpapi.Unavailable(err)
-	}
-	return err
-}
-
-func carriesAddress(request jsonl.Object) bool {
-	switch request.Type() {
-	case backend.TypeAddLearner, backend.TypeAddVoter, backend.TypeAddWitness:
-		return request.Get("address") != nil
-	case backend.TypeSetAddresses:
-		return request.Get("addresses") != nil
-	}
-	return false
 }

@@ -101,8 +101,6 @@ func (m *member) kinshipOf(ctx context.Context, address string) kinship {
 		return unknownCluster // the fork of an unfinished move is not final
 	case s.Cluster != m.cluster || s.Fork != m.mesh.Fork():
 		return otherCluster
-	case len(s.Identities) == 0: // release 2
-		return unknownCluster
 	case slices.ContainsFunc(m.mesh.Identities(), isShared):
 		return ownCluster
 	case m.incarnation != "" && len(m.mesh.Identities()) == 1: // it has not met its peers yet

@@ -15,8 +15,6 @@ import (
 	"testing"
 	"time"
 
-	official "github.com/jepsen-io/maelstrom/demo/go"
-
 	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/base/sockets"
 	"maelraft/maelstrom/internal/server/join"
@@ -292,53 +290,7 @@ func TestMovedNodeUsesAddressesOfMembership(t *testing.T) {
 	}
 }
 
-// asOldRelease runs a node that speaks on its links as release 2 does, and has no /join.
-func asOldRelease(name string) func(*config) {
-	return func(cfg *config) {
-		if cfg.name == name {
-			cfg.joining, cfg.own.Start = nil, nil
-			cfg.own.Node = func(int) Node { return toy }
-		}
-	}
-}
-
-func TestJoinIsRefusedWithOldRelease(t *testing.T) {
-	inRaftCluster(t, "n1 n2 n3", asOldRelease("n3"), func(c *raftCluster) {
-		const reason = "an old release, which would drop the members' addresses, runs on n3"
-		c.expectExit(c.join("n4", "n2"), reason)
-		reply := c.call("n1", `{"type":"add_learner","node":"n4","address":"n4:4000"}`)
-		if !strings.Contains(reply.Text, reason) {
-			c.Errorf("add_learner with an address: %+v", reply)
-		}
-		time.Sleep(time.Second)
-		c.awaitMembers("n1", "n1= n2= n3=")
-
-		c.start(launch{name: "n3", peers: threeNodes, disk: c.end("n3")})
-		c.awaitMembers("n1", "n1 n2 n3")
-		c.join("n4", "n2")
-		c.awaitMembers("n1", "n1 n2 n3 n4")
-	})
-}
-
-// A member that has died before its upgrade holds up a join only until it is removed.
-func TestJoinWaitsForMemberOfUnknownRelease(t *testing.T) {
-	inRaftCluster(t, "n1 n2 n3", asOldRelease("n3"), func(c *raftCluster) {
-		c.end("n3")
-		for _, name := range threeNodes[:2] {
-			c.start(launch{name: name, peers: threeNodes, disk: c.end(name)})
-		}
-		c.awaitLog(c.join("n4", "n2"), "no link with n3, which may run an old release")
-		reply := c.call("n1", `{"type":"add_learner","node":"n5","address":"n5:4000"}`)
-		if reply.Code != official.TemporarilyUnavailable || !strings.Contains(reply.Text, "no link") {
-			c.Errorf("add_learner with an address: %+v", reply)
-		}
-		c.succeed("n1", removeN3)
-		c.awaitMembers("n1", "n1 n2 n4")
-	})
-}
-
-// Recorded addresses prove that a member has been upgraded, even if no process remembers it.
-func TestJoinWhileUpgradedMemberIsDown(t *testing.T) {
+func TestJoinWhileMemberIsDown(t *testing.T) {
 	inRaftCluster(t, "n1 n2 n3", nil, func(c *raftCluster) {
 		c.awaitMembers("n2", "n1 n2 n3")
 		c.end("n3")

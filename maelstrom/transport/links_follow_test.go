@@ -228,22 +228,6 @@ func TestRemovedNodeWithoutDataIsTold(t *testing.T) {
 	})
 }
 
-// The release of a peer is known from its handshake, and is remembered while the peer is down.
-func TestReleasesOfPeers(t *testing.T) {
-	inNetwork(t, func(c *testCluster) {
-		n1, n2 := c.startAt("n1", "n1"), c.startAt("n3", "c")
-		n1.report(1, "n1=n1", "n2", "n3=c", "n4=d")
-		n2.stop()
-		conn, _, _ := c.upgrade(nil) // as n2 of release 2
-		conn.Close()
-		time.Sleep(time.Second)
-		old, unknown := n1.mesh.MayDropAddresses([]string{"n1", "n2", "n3", "n4"})
-		if !slices.Equal(old, []string{"n2"}) || !slices.Equal(unknown, []string{"n4"}) {
-			c.Errorf("old: %v, unknown: %v", old, unknown)
-		}
-	})
-}
-
 // Under TLS, a node that is not a member yet needs the certificate of its name.
 func TestUnknownNodeNeedsItsCertificate(t *testing.T) {
 	dir := t.TempDir()

@@ -111,7 +111,7 @@ func newMember(cfg config) *member {
 	}
 	m.mesh = mesh.New(links)
 	m.endpoint = httpapi.NewEndpoint(httpapi.EndpointConfig{
-		Node: m.backend, Timeout: cfg.timeout, Check: m.checkRequest, IsReserved: m.isReserved,
+		Node: m.backend, Timeout: cfg.timeout, IsReserved: m.isReserved,
 		EqualJSON: cfg.equalJSON, Log: cfg.log, Limits: cfg.limits,
 		IsLinKV: inProcess && naming.ServiceOf(cfg.linkName) == "",
 	})
@@ -303,20 +303,4 @@ func (m *member) peerChanged(peer string, event backend.PeerEvent) {
 func (m *member) isReserved(name string) bool {
 	isNode := name == m.name || m.mesh.IsPeer(name) || m.addresses[name] != ""
 	return isNode || slices.Contains(serviceNames, name)
-}
-
-// checkNewMembers rejects a membership change that a peer with fixed links could not follow. It is
-// for compatibility with release 2; see mesh.Mesh.CheckNewMembers.
-func (m *member) checkNewMembers(request jsonl.Object) error {
-	if !m.bootstrap || request.Get("address") != nil { // all peers learn such an address
-		return nil
-	}
-	fields := jsonl.Fields{Object: request} // the node reports those that are malformed
-	switch request.Type() {
-	case backend.TypeAddLearner, backend.TypeAddVoter, backend.TypeAddWitness, backend.TypePromote:
-		return m.mesh.CheckNewMembers([]string{fields.Name("node")})
-	case backend.TypeReplace:
-		return m.mesh.CheckNewMembers(fields.Names("voters"))
-	}
-	return nil
 }

@@ -28,7 +28,7 @@ type Status struct {
 	Timeout int64                 `json:"client_timeout_ms"` // within which nodes should answer
 	Own     json.RawMessage       `json:"own,omitempty"`     // the status_ok of an Own
 	Links   map[string]linkStatus `json:"links"`
-	// Addresses are those of the peers, by name. Release 2 has neither this nor Identities.
+	// Addresses are those of the peers, by name.
 	Addresses map[string]string `json:"addresses,omitempty"`
 	// Identities are the random identities of the node and of all peers that it has known. They tell
 	// two clusters of one name apart.
@@ -44,7 +44,7 @@ type Status struct {
 	// ReloadError says why the node does not use the certificates in its files.
 	ReloadError string `json:"reload_error,omitempty"`
 	// RestartError says why the node may not return from a restart with those files, and is empty
-	// if it would. It is nil up to release 7, and without TLS.
+	// if it would. It is nil without TLS.
 	RestartError *string `json:"restart_error,omitempty"`
 }
 

@@ -77,7 +77,6 @@ type setup struct {
 	result     string // of the machine; Reply turns "no" into the error machineSaysNo
 	isMember   bool   // the node that was asked tries the request itself
 	extensions int    // how often its estimate of the timeout grows
-	release9   bool   // the members run that release
 }
 
 const machineSaysNo = 30
@@ -89,7 +88,6 @@ var setups = []setup{
 	{name: "write at a member", typ: "put", isMember: true, extensions: 2},
 	{name: "failing write", typ: "put", result: "no"},
 	{name: "failing write at a member", typ: "put", result: "no", isMember: true, extensions: 1},
-	{name: "failing write with release 9", typ: "put", result: "no", release9: true},
 	{name: "write with a large reply", typ: "put", result: largeResult},
 	{name: "failing read at a member", typ: "get", result: "no", isMember: true, extensions: 1},
 	{name: "read", typ: "get"},
@@ -153,7 +151,7 @@ func (w *world) checkTruth(reply backend.Reply) {
 // checkPrecision checks that the reply says all that the node can know.
 func (w *world) checkPrecision(reply backend.Reply) {
 	isResult, isUnknown := isResultOfMachine(reply), reply.Code == 13
-	w.require(isResult || !w.resultArrived || w.release9, "its result is withheld")
+	w.require(isResult || !w.resultArrived, "its result is withheld")
 	w.require(!isUnknown || w.doubts > 0, "its outcome is unknown without a cause")
 	w.require(!isUnknown || w.typ != "get" || w.isMember, "a proxy leaves the outcome of a read open")
 	if len(w.script) == 1 && w.script[0].rejects != 0 && w.typ != "remove" {
@@ -172,7 +170,7 @@ func (w *world) checkProgress(reply backend.Reply) {
 	if w.mustTryAgain() {
 		w.require(isResult || w.attempts > 1, "it gets no second attempt")
 		isSecondServed := len(w.script) == 2 && w.script[1] == fates[0]
-		w.require(isResult || !isSecondServed || w.release9, "its second attempt does not serve it")
+		w.require(isResult || !isSecondServed, "its second attempt does not serve it")
 	}
 }
 

@@ -288,9 +288,6 @@ func (w *world) carryReply(from string, message jsonl.Object) {
 	case isOvertaken:
 		delay += modelTimeout/hedgeParts + modelLatency
 	}
-	if w.release9 {
-		m.Final = nil
-	}
 	text, _ := json.Marshal(m)
 	message, _ = jsonl.ParseObject(text)
 	w.after(delay, func() {

@@ -15,7 +15,6 @@ import (
 	"maelraft/maelstrom/service"
 	"maelraft/raft"
 	"maelraft/raft/driver"
-	"maelraft/raft/wire"
 )
 
 // Limits of an encoded command. They are checked once, where the command enters the cluster, so
@@ -123,8 +122,7 @@ func checkedCodec(codec driver.Codec[command]) driver.Codec[command] {
 }
 
 func checkCommand(text []byte) error {
-	isObject := len(text) > 0 && text[0] == '{'
-	if !isObject && !wire.IsGuarded(text) {
+	if len(text) == 0 || (text[0] != '{' && text[0] != '[') { // set_limit is stored as an array
 		return jsonl.ErrNotObject
 	}
 	return jsonl.Validate(text, maxCommandDepth)

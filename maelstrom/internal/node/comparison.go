@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"slices"
 	"sync"
 	"time"
@@ -14,8 +15,7 @@ import (
 )
 
 // This file carries the messages of package compare. They are proxy messages with a field hash,
-// because a new type could be one that a service uses. The message is also a valid attempt for run
-// 0, to which a node of an earlier release replies without serving it, and without a hash.
+// because a new type could be one that a service uses.
 
 const hashField = "hash"
 
@@ -114,7 +114,7 @@ func (h *hashRequests) receive(from string, message jsonl.Object) error {
 		return err
 	}
 	if reply.Hash == nil {
-		reply.Hash = &compare.Answer{Error: "an earlier release"}
+		return errors.New("the reply has no hash")
 	}
 	h.take(hashKey{from, reply.Number})(*reply.Hash)
 	return nil

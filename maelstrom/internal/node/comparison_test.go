@@ -46,7 +46,6 @@ type servedNodes struct {
 	t         *testing.T
 	configure func(*Config) // sets the storage, and may change the rest
 	nodes     sync.Map      // of *Node, by name
-	earlier   atomic.Bool
 	requests  atomic.Int64
 }
 
@@ -101,9 +100,6 @@ func (c *servedNodes) linksOf(from string) func(to string, body []byte) bool {
 				return
 			case m := <-queue:
 				time.Sleep(time.Until(m.at))
-				if m.to == "n3" && c.earlier.Load() { // an earlier release ignores the field
-					m.body = bytes.Replace(m.body, []byte(`"hash"`), []byte(`"other"`), 1)
-				}
 				body, _ := jsonl.ParseObject(m.body)
 				if to := c.node(m.to); to != nil {
 					to.Receive(from, body)
@@ -203,18 +199,6 @@ func TestComparisonSkipsInheritedReplies(t *testing.T) {
 		c.start("n3", &flawed{inResult: 1})
 		c.add(1)
 		c.want("differs")
-	})
-}
-
-func TestComparisonWithEarlierRelease(t *testing.T) {
-	inServedNodes(t, &flawed{inState: 1}, func(c *servedNodes) {
-		c.earlier.Store(true)
-		c.want("unknown an earlier release")
-		for _, name := range three {
-			if dropped := c.node(name).cfg.Drops.Dropped(); len(dropped) > 0 {
-				t.Errorf("%s has dropped %v", name, dropped)
-			}
-		}
 	})
 }
 

@@ -51,7 +51,7 @@ type proxyReply struct {
 	Large     int             `json:"large,omitempty"`     // the size of the withheld reply
 	Forgotten bool            `json:"forgotten,omitempty"` // see session.Forgotten
 	Chosen    bool            `json:"chosen,omitempty"`    // see backend.Reply
-	Final     *bool           `json:"final,omitempty"`     // of an error; see proxy.isFinal
+	Final     *bool           `json:"final,omitempty"`     // of an error; see outcome.final
 	Body      json.RawMessage `json:"body,omitempty"`
 }
 

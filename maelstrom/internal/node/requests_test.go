@@ -131,8 +131,7 @@ func TestMemberExecutesNoUnfitAttempt(t *testing.T) {
 	})
 }
 
-// A proxy of a built-in service loses its first attempt. All later ones get the same reply, from a
-// member of release 9.
+// A proxy of a built-in service loses its first attempt. All later ones get the same reply.
 func TestRepliesThatAProxyRelays(t *testing.T) {
 	const ok, failure = `"applied":1,"body":{"type":"add_ok"`, `"applied":1,"body":{"type":"error","in_reply_to":0,`
 	for _, c := range []struct{ typ, from, reply, want string }{
@@ -141,9 +140,9 @@ func TestRepliesThatAProxyRelays(t *testing.T) {
 		{"add", "n1", ok + `,"in_reply_to":1}`, "unknown"},
 		{"add", "n1", ok + `}`, "unknown"},
 		{"add", "n1", `"body":{"type":"add_ok","in_reply_to":0}`, "unknown"},
-		{"add", "n1", failure + `"code":22,"text":"own"},"chosen":true`, "own"},
-		{"add", "n1", failure + `"code":13,"text":"own"},"chosen":true`, "own"},
-		{"get", "n1", failure + `"code":11,"text":"own"},"chosen":true`, "own"},
+		{"add", "n1", failure + `"code":22,"text":"own"},"chosen":true,"final":true`, "own"},
+		{"add", "n1", failure + `"code":13,"text":"own"},"chosen":true,"final":true`, "own"},
+		{"get", "n1", failure + `"code":11,"text":"own"},"chosen":true,"final":true`, "own"},
 		{"get", "n1", failure + `"code":11,"text":"own"}`, "no member served"},
 		{"barrier", "n1", `"applied":1,"body":{"type":"barrier_ok","in_reply_to":0}`, "barrier_ok"},
 		{"configuration", "n1", `"applied":1`, "no member served"},
@@ -164,7 +163,6 @@ func TestRepliesThatAProxyRelays(t *testing.T) {
 				}
 				return true
 			})
-			n.cfg.Service.hasPureDecode = true
 			n.Start()
 			got := submit(n, "c1", 0, `{"type":"`+c.typ+`"}`)
 			if text := string(got.Append(nil, nil)); !strings.Contains(text, c.want) || c.want == "own" && !got.Chosen {

@@ -47,7 +47,7 @@ func checked[C, R any](s service.Service[C, R]) node.Service {
 }
 
 func checkedWith[C, R any](s service.Service[C, R], shortcuts node.Shortcuts) node.Service {
-	shortcuts.ExactResults, shortcuts.PureDecode = true, true
+	shortcuts.ExactResults = true
 	valid, err := node.NewServiceWith(s, shortcuts)
 	if err != nil {
 		panic(err) // any test of this package would show it

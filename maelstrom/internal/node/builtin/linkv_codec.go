@@ -17,8 +17,7 @@ import (
 //
 //	{"client":"c5","id":9,"seen":4,"op":"cas","key":1,"from":2,"to":3}
 //
-// Release 2 would skip set_limit, and then refuse writes that the other replicas execute. So
-// that command is guarded (see wire.IsGuarded), by brackets:
+// The command set_limit is in brackets:
 //
 //	[{"client":"c5","id":9,"seen":4,"op":"set_limit","bytes":4000000000}]
 

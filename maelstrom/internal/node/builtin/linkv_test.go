@@ -14,7 +14,6 @@ import (
 	"maelraft/maelstrom/internal/base/jsonl"
 	"maelraft/maelstrom/service"
 	"maelraft/raft"
-	"maelraft/raft/wire"
 )
 
 func linKVValue(text string) kv.Value {
@@ -88,8 +87,7 @@ func TestLinKVRejectsInvalidCommands(t *testing.T) {
 	}
 }
 
-// Release 2 must not receive set_limit, and must receive everything else.
-func TestOnlySetLimitIsGuarded(t *testing.T) {
+func TestOnlySetLimitHasBrackets(t *testing.T) {
 	one := linKVValue("1")
 	for _, op := range []kv.Command{{Op: kv.SetLimit, Value: one}, {Op: kv.Delete, Key: one}} {
 		c := kvCommand{Client: "c1", ID: 1, Op: op}
@@ -97,8 +95,8 @@ func TestOnlySetLimitIsGuarded(t *testing.T) {
 		if got, err := decodeCommand(text); err != nil || got != c {
 			t.Errorf("%s was read as %+v, %v", text, got, err)
 		}
-		if wire.IsGuarded(text) != (op.Op == kv.SetLimit) {
-			t.Errorf("%s: guarded is %t", text, wire.IsGuarded(text))
+		if (text[0] == '[') != (op.Op == kv.SetLimit) {
+			t.Errorf("got %s", text)
 		}
 	}
 }

@@ -5,7 +5,7 @@ import "time"
 // Request asks a member for the hash of its state.
 type Request struct {
 	Index uint64 `json:"index"`
-	// Poll asks only for the Condition. Index is then 0, so release 5 answers Late.
+	// Poll asks only for the Condition. Index is then 0.
 	Poll bool `json:"poll,omitempty"`
 	// Concluded is set in the polls of a leader whose last comparison has reached a verdict.
 	Concluded bool `json:"concluded,omitempty"`
@@ -34,7 +34,7 @@ type Answer struct {
 // SnapshotFails is the Error of a member whose capture has failed.
 const SnapshotFails = "Snapshot fails"
 
-// Condition is what a member knows without a capture. Release 5 reports only Unstable.
+// Condition is what a member knows without a capture.
 type Condition struct {
 	Run  uint64 `json:"run,omitempty"`  // it grows with each start of the member
 	Busy bool   `json:"busy,omitempty"` // with an earlier request

@@ -156,7 +156,7 @@ func (c *Comparer) obstacle(poll round) string {
 	}
 	canHash := func(a memberAnswer) bool { return a.ID != c.self && (a.Error == "" || a.Late) }
 	if !poll.has(canHash) {
-		return "the other members are unreachable, or run release 4 or earlier"
+		return "the other members are unreachable"
 	}
 	return ""
 }

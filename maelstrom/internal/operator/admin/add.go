@@ -31,7 +31,8 @@ func (c *Client) tryToAdd(name, address string) (reply, error) {
 		return reply{}, err
 	}
 	if len(config.Members) == 0 {
-		return reply{}, oldRelease(c.Node.Name)
+		return reply{}, refused(c.Node.Name+" is a program of --bin, whose peers are fixed",
+			"Change --peers on every node instead.")
 	}
 	id, err := c.identify(name, address)
 	if err != nil {
@@ -58,11 +59,7 @@ func (c *Client) identify(name, address string) (id string, err error) {
 			address, node.Name, node.Cluster, name, c.Node.Cluster),
 			"Correct the name or the address.")
 	}
-	status := node.status()
-	if status.Type != "" && status.ID == "" {
-		return "", oldRelease(name)
-	}
-	return status.ID, nil
+	return node.status().ID, nil
 }
 
 // addMember handles a name that a member has. id is that of the node at the address, or "".
@@ -105,9 +102,4 @@ func (c *Client) makeVoter(q request) (reply, error) {
 		return reply{}, c.printf("%s is a learner, and becomes a voter when it has caught up.", name)
 	}
 	return r, nil
-}
-
-func oldRelease(name string) error {
-	return refused(name+" runs an old release, which would drop the members' addresses",
-		"Upgrade all nodes, and repeat this command.")
 }

@@ -105,7 +105,7 @@ func (c *Client) read(typ string) (reply, error) {
 
 // currentConfiguration returns the configuration once the node has caught up with the leader.
 func (c *Client) currentConfiguration() (backend.Configuration, error) {
-	// Release 2 rejects a barrier as unknown, and is asked without it.
+	// A program of --bin may reject a barrier as unknown, and is asked without it.
 	r := c.send(request{Type: backend.TypeBarrier})
 	if r.hasCode(official.Crash) { // the connection or the node has failed, not the quorum
 		return r.Configuration, refused(c.Node.Name+": "+r.Text, "Check the node and its address.")

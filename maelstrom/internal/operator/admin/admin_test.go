@@ -15,7 +15,7 @@ import (
 const (
 	noBarrier = `{"type":"error","code":10}`
 	barrier   = `{"type":"barrier_ok"}`
-	// oldConfig is what release 2 replies.
+	// oldConfig is what a program of --bin replies.
 	oldConfig = `{"type":"configuration_ok","configuration":` +
 		`{"index":4,"voters":["n2","n1","n3"],"learners":["n4"],"witnesses":["n3"]}}`
 	learner = `{"type":"configuration_ok","configuration":{"members":[` +
@@ -38,7 +38,7 @@ func TestRepliesAreExplained(t *testing.T) {
 		code    int
 		text    string
 	}{
-		"list of an old release": {
+		"list of a program": {
 			func(c *Client) error { return c.List(false) },
 			[]string{oldConfig},
 			0,
@@ -56,8 +56,8 @@ func TestRepliesAreExplained(t *testing.T) {
 			0,
 			"NAME  ADDRESS  ROLE\nn4    h:4      learner\n\nNAME  ID\nn4    n4@00000000000000aa\n",
 		},
-		"add to an old release": {add, []string{noBarrier, oldConfig}, ExitRefused, "Upgrade all"},
-		"remove from an old release": {
+		"add to a program": {add, []string{noBarrier, oldConfig}, ExitRefused, "Change --peers"},
+		"remove from a program": {
 			remove, []string{noBarrier, oldConfig, `{"type":"remove_ok"}`}, 0, "has been removed",
 		},
 		"remove a name that the node does not remember": {

@@ -20,7 +20,7 @@ func (c *Client) List(asJSON bool) error {
 	members, leader := r.Configuration.AllMembers(), ""
 	if status := c.Node.status(); status.HasLeader {
 		leader = status.Leader
-	} else if status.ID != "" { // release 2 reports neither its ID nor whether it has a leader
+	} else if status.ID != "" { // a program of --bin reports no status
 		fmt.Fprintln(c.Notes, printable.Sprintf(
 			"%s has no leader, so its list of the members may be out of date.", c.Node.Name))
 	}

@@ -17,10 +17,6 @@ func TestCertificateFiles(t *testing.T) {
 		{"a start would fail", files("expired", &expired), "n1", false, row(expired + "; (keeps its old certificates)")},
 		{"not read yet", files("", &expired), "n1", false, row(expired)},
 		{"a start would work", files("no host", &none), "n1", true, row("(keeps its old certificates: no host)")},
-		{
-			"release 7", files("expired", nil), "n1", true,
-			row("(keeps its old certificates: expired; it is unknown whether it would start again)"),
-		},
 	})
 	const want = "Unhealthy. Correct the certificate files before a restart of n2. " +
 		"Voters available: 3 of 3. The cluster can lose 1."

@@ -177,9 +177,6 @@ func (n *Node) judgeCertificates() {
 	}
 	switch {
 	case o.ReloadError == "":
-	case o.RestartError == nil:
-		n.Notes = append(n.Notes, keeps+": "+o.ReloadError,
-			"it is unknown whether it would start again")
 	case o.failsRestart(): // the problem has the reason
 		n.Notes = append(n.Notes, keeps)
 	default:

@@ -30,21 +30,19 @@ type Observation struct {
 	Hears                  map[string]bool   // for each peer, whether its messages arrive
 	LinkErrors             map[string]string // for each peer, why connecting to it fails, or ""
 
-	// Release 2 reports neither of these.
 	Addresses  map[string]string // of the peers, by name
 	Identities []string          // the random identities of the node and its peers
 	// Waiting says why a node has not found its cluster yet, or has not finished its move.
 	Waiting string
 
-	// Release 3 reports none of these.
 	ServicesError string            // why the services of a program are unavailable
 	Fork          string            // tells a cluster from its copies
 	Process       string            // tells the process from others of its name
 	PeerProcesses map[string]string // the Process of each peer that is connected
 
-	ReloadError string // why the node keeps its old certificates; empty up to release 6
+	ReloadError string // why the node keeps its old certificates
 	// RestartError says why its certificate files may keep the node from returning after a
-	// restart, or is empty. It is nil if the node does not say, as up to release 7.
+	// restart, or is empty. It is nil without TLS.
 	RestartError *string
 }
 

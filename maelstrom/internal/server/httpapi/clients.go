@@ -22,10 +22,6 @@ var (
 // submit passes a request to the node, and calls done once. A client that gives its name also
 // numbers its requests. It can then retry here or at another node, and is served only once.
 func (e *Endpoint) submit(client string, body jsonl.Object, done func(backend.Reply)) {
-	if err := e.Check(body); err != nil {
-		done(replyFor(err))
-		return
-	}
 	if client == "" {
 		e.submitAnonymous(body, done)
 		return

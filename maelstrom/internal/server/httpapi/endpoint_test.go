@@ -37,7 +37,7 @@ func newTestEndpoint(timeout time.Duration) (*Endpoint, *manualNode) {
 	node := &manualNode{calls: make(chan manualCall, 1000)}
 	return NewEndpoint(EndpointConfig{
 		Node: func() backend.Backend { return node }, Timeout: timeout,
-		Check: func(jsonl.Object) error { return nil }, IsReserved: func(string) bool { return false },
+		IsReserved: func(string) bool { return false },
 	}), node
 }
 

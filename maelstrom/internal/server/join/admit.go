@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
-	"strings"
 
 	official "github.com/jepsen-io/maelstrom/demo/go"
 
@@ -122,9 +121,6 @@ func (n *Node) admit(ctx context.Context, r Request) ([]backend.Member, error) {
 			"have its data. If that is lost, first run 'maelraft member remove %s %s%s'",
 			r.Name, n.Self.Address, r.Name, r.tlsFlag)
 	}
-	if err := CheckReleases(members, n.MayDropAddresses); err != nil {
-		return nil, err
-	}
 	// This also waits until an earlier attempt is committed, and records a changed address.
 	reply := n.call(ctx, object{"type": backend.TypeAddLearner, "node": r.id(), "address": r.Address})
 	if reply.IsError() {
@@ -144,29 +140,6 @@ func changeError(reply backend.Reply) error {
 		return refuse(statusClusterRefuses, "%s", reply.Text)
 	}
 	return errors.New(reply.Text)
-}
-
-// CheckReleases returns an error while a member may run a release that would drop addresses. Such a
-// member cannot read a configuration that has any, and would stop following the log there.
-//
-// The release of an unreachable member is unknown. But the first address is recorded only when all
-// members are known to keep it, so from then on an unreachable member is no obstacle. Until then it
-// can be removed, which takes no address.
-func CheckReleases(members []backend.Member, mayDrop func([]string) (old, unknown []string)) error {
-	nodes := make([]string, len(members))
-	for i, m := range members {
-		nodes[i] = m.Name
-	}
-	old, unknown := mayDrop(nodes)
-	if len(old) > 0 {
-		return refuse(statusClusterRefuses, "an old release, which would drop the members' "+
-			"addresses, runs on %s: upgrade all members first", strings.Join(old, " and "))
-	}
-	if len(unknown) > 0 && !hasAddresses(members) {
-		return fmt.Errorf("there is no link with %s, which may run an old release that would drop "+
-			"the members' addresses: start or remove every such member", strings.Join(unknown, " and "))
-	}
-	return nil
 }
 
 func hasAddresses(members []backend.Member) bool {

@@ -133,8 +133,7 @@ func parseResponse(status int, body []byte) (a Admission, err error) {
 		}
 		return a, nil
 	case status == http.StatusNotFound || status == http.StatusMethodNotAllowed:
-		return a, refuse(status, "it is not a node, or runs an old release, which would drop the "+
-			"members' addresses: upgrade all members first")
+		return a, refuse(status, "it is not a node that maelraft serves")
 	case status >= http.StatusInternalServerError:
 		return a, fmt.Errorf("%.500s", body)
 	}

@@ -63,10 +63,7 @@ type Node struct {
 	Peers map[string]string
 	// Call submits a request to the node.
 	Call func(ctx context.Context, request []byte) backend.Reply
-	// MayDropAddresses returns the nodes that run an old release, and those whose release is
-	// unknown.
-	MayDropAddresses func(nodes []string) (old, unknown []string)
-	Log              *slog.Logger
+	Log  *slog.Logger
 }
 
 // object is a request to the node.

@@ -36,7 +36,6 @@ func fakeNode(members ...backend.Member) (n *Node, changes *[]string) {
 	return &Node{
 		Self: Request{Cluster: "test", Name: "n1", Address: "n1:1"}, InitialVoters: []string{"n1"},
 		Call: call, Log: slog.New(slog.DiscardHandler),
-		MayDropAddresses: func([]string) (old, unknown []string) { return nil, nil },
 	}, changes
 }
 
@@ -82,7 +81,7 @@ func TestResponseOfOtherServer(t *testing.T) {
 		body, want  string
 		isPermanent bool
 	}{
-		{http.StatusNotFound, "404 page not found", "runs an old release", true},
+		{http.StatusNotFound, "404 page not found", "not a node", true},
 		{http.StatusOK, "<html>", "not a node", true},
 		{http.StatusOK, "{}", "not a node", true},
 		{http.StatusBadGateway, "no backend", "no backend", false},

@@ -34,9 +34,6 @@ func (n *Node) recordAddresses(ctx context.Context) error {
 	if len(n.addressesToRecord(s)) == 0 {
 		return nil
 	}
-	if err := CheckReleases(s.Configuration.Members, n.MayDropAddresses); err != nil {
-		return err
-	}
 	// A node that is behind sees a past configuration, in which it may still be a member.
 	if _, err := n.currentMembers(ctx); err != nil {
 		return err

@@ -253,7 +253,7 @@ func (m *Mesh) findCluster() (voters []string, members []*greeting, waiting stri
 }
 
 // commonOrder returns the order of the initial voters on which all new nodes agree: that of their
-// lists if those are equal, as release 2 requires, and otherwise that of the names.
+// lists if those are equal, and otherwise that of the names.
 func commonOrder(nodes []string, peers []*greeting) []string {
 	differs := func(g *greeting) bool { return !slices.Equal(g.Nodes, nodes) }
 	if slices.ContainsFunc(peers, differs) {

@@ -15,7 +15,7 @@ import (
 	"maelraft/maelstrom/internal/base/sockets"
 )
 
-// The headers that release 2 neither sends nor reads. The first five describe a node, in the
+// The headers of nodes that follow the membership. The first five describe a node, in the
 // request and in the response. runs.go, move.go and conflict.go have more.
 const (
 	memberHeader       = "Link-Member"
@@ -42,12 +42,12 @@ type hello struct {
 	at             backend.Position // of the latest configuration that the node has
 	keepsAddresses bool
 
-	identity, run string // empty for a release without a Lineage
+	identity, run string // empty for a node without a Lineage
 	fork          string // see writeLineage
 	voters        string // their names in the node's latest configuration, with spaces between them
 }
 
-// writeHello describes this node. A node with fixed peers says no more than release 2.
+// writeHello describes this node. A program has fixed peers, and needs no description.
 func (m *Mesh) writeHello(h http.Header) {
 	if !m.cfg.Dynamic {
 		return
@@ -198,6 +198,11 @@ type detailedRefusal struct {
 // checkPeer returns an error if a link must not begin or continue. Its result can change while the
 // link is up.
 func (m *Mesh) checkPeer(peer *hello) error {
+	// Release 2 would drop addresses, and skip set_limit.
+	if m.cfg.Dynamic && !peer.keepsAddresses {
+		return fmt.Errorf("%s runs release 2 or a program of --bin, which %s cannot work with",
+			peer.name, m.cfg.Name)
+	}
 	return cmp.Or(m.checkFork(peer), m.checkIncarnation(peer))
 }
 

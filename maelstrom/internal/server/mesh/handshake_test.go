@@ -1,42 +1,21 @@
 package mesh
 
 import (
-	"bufio"
 	"net/http"
 	"slices"
-	"strings"
 	"testing"
 
 	"maelraft/maelstrom/internal/backend"
 )
 
-// A node that follows the membership sends every header that release 2 reads, with the same
-// value, and accepts that release's handshake.
-func TestDynamicHandshakeExtendsRelease(t *testing.T) {
-	request, _ := transcript(t, "sender.txt")
-	released, err := http.ReadRequest(bufio.NewReader(strings.NewReader(request)))
-	if err != nil {
-		t.Fatal(err)
-	}
-	dynamic := func(name string) *Mesh {
-		cfg := newReleasedNode(t, name)
-		cfg.Dynamic = true
-		return New(cfg)
-	}
-	n2 := dynamic("n2")
-	n2.process = released.Header.Get("Link-Life")
-	sent := n2.requestHeader("n1")
-	for key, want := range released.Header {
-		if key != "User-Agent" && !slices.Equal(sent[key], want) {
-			t.Errorf("%s is %q, want %q", key, sent[key], want)
-		}
-	}
-	if peer, _, err := dynamic("n1").checkHandshake(released); err != nil || *peer != *plain("n2") {
-		t.Errorf("got %+v, %v", peer, err)
+func TestRelease2IsRefused(t *testing.T) {
+	cfg := newReleasedNode(t, "n1")
+	cfg.Dynamic = true
+	if err := New(cfg).checkPeer(plain("n2")); err == nil {
+		t.Error("a peer without the capability addresses gets a link")
 	}
 }
 
-// Equal lists keep their order, because a node of release 2 starts with that order.
 func TestEqualListsKeepTheirOrder(t *testing.T) {
 	nodes := []string{"n2", "n1"}
 	if got := commonOrder(nodes, []*greeting{{Nodes: nodes}}); !slices.Equal(got, nodes) {

@@ -53,23 +53,6 @@ func (m *Mesh) Members() []backend.Member {
 		func(a, b backend.Member) int { return cmp.Compare(a.Name, b.Name) })
 }
 
-// MayDropAddresses returns those of the named nodes that run a release which drops the addresses of
-// members, and those whose release is unknown because they have not been connected to this process.
-func (m *Mesh) MayDropAddresses(nodes []string) (old, unknown []string) {
-	for _, name := range nodes {
-		if name == m.cfg.Name {
-			continue
-		}
-		switch peer := m.lastHello(name); {
-		case peer == nil:
-			unknown = append(unknown, name)
-		case !peer.keepsAddresses:
-			old = append(old, name)
-		}
-	}
-	return old, unknown
-}
-
 // lastHello returns what a peer said in its latest handshake, or nil.
 func (m *Mesh) lastHello(peer string) *hello {
 	if l := m.link(peer); l != nil {
