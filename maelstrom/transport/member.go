@@ -51,9 +51,8 @@ type config struct {
 	initTimeout time.Duration // for its reply to init; 0 is unlimited
 	services    *services
 
-	timeout        time.Duration          // of clients
-	maxConnections int                    // 0 is httpapi.MaxConnections
-	equalJSON      func(a, b []byte) bool // see Own.EqualJSON
+	timeout        time.Duration // of clients
+	maxConnections int           // 0 is httpapi.MaxConnections
 	allowFaults    bool
 	credentials    *sockets.Credentials // nil without TLS
 	dial           sockets.Dialer
@@ -112,7 +111,7 @@ func newMember(cfg config) *member {
 	m.mesh = mesh.New(links)
 	m.endpoint = httpapi.NewEndpoint(httpapi.EndpointConfig{
 		Node: m.backend, Timeout: cfg.timeout, IsReserved: m.isReserved,
-		EqualJSON: cfg.equalJSON, Log: cfg.log, Limits: cfg.limits,
+		Log: cfg.log, Limits: cfg.limits,
 		IsLinKV: inProcess && naming.ServiceOf(cfg.linkName) == "",
 	})
 	if !inProcess {

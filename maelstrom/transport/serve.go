@@ -51,10 +51,6 @@ type Own struct {
 	// LinkName replaces the name of the cluster in the handshake between nodes, if it is set. Nodes
 	// with different ones refuse each other.
 	LinkName string
-	// EqualJSON reports whether two valid texts are the same JSON value. It decides whether a named
-	// client's request is a retry of one in flight, also for a program of --bin. If it is nil, the
-	// rules of kv.Value apply: white space, escapes and the order of fields do not matter.
-	EqualJSON func(a, b []byte) bool
 }
 
 // Serve serves one node, or a whole cluster on this machine, until the context ends. It prints the
@@ -107,7 +103,7 @@ func Serve(ctx context.Context, o Options, own Own, out io.Writer) error {
 	cfg := config{
 		cluster: o.ClusterName, linkName: cmp.Or(own.LinkName, o.ClusterName),
 		name: o.ID, nodes: nodes, addresses: addresses, peers: peers,
-		own: &own, registry: own.Metrics, equalJSON: own.EqualJSON, cannotJoin: cannotJoin,
+		own: &own, registry: own.Metrics, cannotJoin: cannotJoin,
 		// The parent of a local cluster has found the initial voters, and passes them as a flag.
 		bootstrap: !o.Child || o.Bin != "",
 		timeout:   o.timeout(), maxConnections: maxConnections, allowFaults: o.Faults,

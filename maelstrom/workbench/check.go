@@ -12,8 +12,6 @@ import (
 
 	"maelraft/maelstrom/internal/base/printable"
 	"maelraft/maelstrom/workbench/checker"
-	"maelraft/maelstrom/workbench/figures"
-	"maelraft/maelstrom/workbench/history"
 	"maelraft/maelstrom/workbench/internal/check"
 	"maelraft/maelstrom/workbench/internal/exit"
 	"maelraft/maelstrom/workbench/internal/judge"
@@ -53,59 +51,14 @@ type CheckResult struct {
 	// Official is what Maelstrom would say; Strict is the strict verdict.
 	Official, Strict checker.Verdict
 	// Histories has the result for each of CheckOptions.Files, in order.
-	Histories []CheckedHistory
+	Histories []check.Result
 }
 
 // ExitCode is 0 for valid, 1 for invalid and 2 for unknown.
 func (r CheckResult) ExitCode() int { return exit.Code(r.Verdict) }
 
-// CheckedHistory is the result for one history.
-type CheckedHistory struct {
-	// File is where the history came from.
-	File string
-	// Official and Strict are the verdicts. For a history of Maelstrom or the bench, they also
-	// require that every function succeeded at least once.
-	Official, Strict checker.Verdict
-	// Quirks reports that the official verdict counts.
-	Quirks bool
-	// Causes is what the verdicts and the reasons are derived from.
-	Causes report.Causes
-	// Reasons explains why a verdict is not valid.
-	Reasons []string
-	// Notes has remarks on how the file was interpreted.
-	Notes []string
-	// Operations counts all client operations; ByFunction splits them.
-	Operations figures.Counts
-	ByFunction map[string]figures.Counts
-	// Checked is the checker's part.
-	Checked checker.Result
-	// Raft is the result for the messages, or nil without CheckOptions.Raft.
-	Raft *report.Raft
-
-	found check.Result // for the answer
-}
-
-func checkedHistory(r check.Result) CheckedHistory {
-	return CheckedHistory{
-		File: r.File, Official: r.Official, Strict: r.Strict, Quirks: r.Quirks, Causes: r.Found,
-		Reasons: r.Reasons, Notes: r.Notes, Checked: r.Checked, Raft: r.Raft,
-		Operations: r.Figures.Operations, ByFunction: r.Figures.ByFunction, found: r,
-	}
-}
-
-// verdict returns the verdict that counts.
-func (h CheckedHistory) verdict(quirks bool) checker.Verdict {
-	if quirks {
-		return h.Official
-	}
-	return h.Strict
-}
-
-// FileError is a file that cannot be read as a history.
-type FileError = history.FileError
-
 // Check reads and checks histories, and writes a report to stdout. An error means that there is no
-// verdict: a file is not a history (*FileError), which ends the check, or ctx was canceled.
+// verdict: a file is not a history (*history.FileError), which ends the check, or ctx was canceled.
 func Check(ctx context.Context, opts CheckOptions, stdout io.Writer) (CheckResult, error) {
 	if len(opts.Files) == 0 {
 		return CheckResult{}, errors.New("no history was given")
@@ -123,7 +76,7 @@ func Check(ctx context.Context, opts CheckOptions, stdout io.Writer) (CheckResul
 	out := report.NewPrinter(stdout, opts.Quiet)
 	r := CheckResult{Verdict: checker.Valid, Official: checker.Valid, Strict: checker.Valid}
 	for _, from := range sources {
-		found, err := from.Check(ctx, check.Options{
+		h, err := from.Check(ctx, check.Options{
 			Workload: opts.Workload, ConsistencyModels: opts.ConsistencyModels,
 			Conventions: opts.Conventions, InitialValue: opts.InitialValue, KeyField: opts.KeyField,
 			Quirks: opts.MaelstromQuirks, Raft: opts.Raft,
@@ -131,14 +84,13 @@ func Check(ctx context.Context, opts CheckOptions, stdout io.Writer) (CheckResul
 		if err != nil {
 			return CheckResult{}, err
 		}
-		h := checkedHistory(found)
 		r.Histories = append(r.Histories, h)
 		r.Official, r.Strict = checker.Worse(r.Official, h.Official), checker.Worse(r.Strict, h.Strict)
-		r.Verdict = checker.Worse(r.Verdict, h.verdict(h.Quirks))
+		r.Verdict = checker.Worse(r.Verdict, h.Verdict)
 		if len(r.Histories) > 1 {
 			out.Say("")
 		}
-		out.Say("%s", printable.Layout(strings.TrimSuffix(h.Text(h.Quirks), "\n")))
+		out.Say("%s", printable.Layout(strings.TrimSuffix(describeHistory(h), "\n")))
 	}
 	out.Answer(r.answer())
 	return r, nil
@@ -156,27 +108,23 @@ func (o CheckOptions) validate() error {
 	return nil
 }
 
-// Text returns the report on a history.
-func (h CheckedHistory) Text(quirks bool) string {
+// describeHistory returns the report on a history.
+func describeHistory(h check.Result) string {
 	var b strings.Builder
-	total := printable.Count(h.Operations.Total, "operation", "operations")
+	total := printable.Count(h.Figures.Operations.Total, "operation", "operations")
 	printable.Fprintf(&b, "%s: %s\n", h.File, total)
-	if h.Operations.Total > 0 {
-		report.WriteCounts(&b, h.Operations, h.ByFunction)
+	if h.Figures.Operations.Total > 0 {
+		report.WriteCounts(&b, h.Figures.Operations, h.Figures.ByFunction)
 	}
 	for _, note := range h.Notes {
 		printable.Fprintf(&b, "Note: %s\n", note)
 	}
-	report.WriteCheckedAs(&b, h.Checked, quirks, cmp.Or(h.found.Tool, "Maelstrom"))
+	report.WriteCheckedAs(&b, h.Checked, h.Quirks, cmp.Or(h.Tool, "Maelstrom"))
 	report.WriteRaft(&b, h.Raft)
-	causes := h.Causes
-	if causes == nil { // the caller has built h
-		causes = report.CausesOf(h.Reasons, h.Official, h.Strict)
-	}
-	causes.Write(&b, quirks, cmp.Or(h.found.Tool, "Maelstrom"))
+	h.Found.Write(&b, h.Quirks, cmp.Or(h.Tool, "Maelstrom"))
 	officially := h.Raft.OfficialLabel()
-	if h.found.Tool != "" {
-		officially = "as " + h.found.Tool + " judges"
+	if h.Tool != "" {
+		officially = "as " + h.Tool + " judges"
 	}
 	verdicts := report.Verdicts(h.Official, h.Strict, officially, "as judged strictly")
 	printable.Fprintf(&b, "Verdict: %s\n", verdicts)
@@ -186,14 +134,14 @@ func (h CheckedHistory) Text(quirks bool) string {
 // answer returns the answer for the worst history that has the verdict of the whole check.
 func (r CheckResult) answer() report.Answer {
 	a := report.Answer{Verdict: r.Verdict, DetailsAbove: true}
-	alike := slices.DeleteFunc(slices.Clone(r.Histories), func(h CheckedHistory) bool {
-		return h.verdict(h.Quirks) != r.Verdict
+	alike := slices.DeleteFunc(slices.Clone(r.Histories), func(h check.Result) bool {
+		return h.Verdict != r.Verdict
 	})
-	h := judge.Worst(alike, func(h CheckedHistory) report.Finding { return h.found.FirstFinding() })
-	a.Finding, a.Notes = h.found.Explained, r.remarks()
+	h := judge.Worst(alike, func(h check.Result) report.Finding { return h.FirstFinding() })
+	a.Finding, a.Notes = h.Explained, r.remarks()
 	if r.Verdict != checker.Valid {
-		a.Notes = append(h.found.Unserved.TimeoutNotes(),
-			h.Causes.Besides(h.found.Explained, h.Quirks)...)
+		a.Notes = append(h.Unserved.TimeoutNotes(),
+			h.Found.Besides(h.Explained, h.Quirks)...)
 	}
 	if len(r.Histories) > 1 {
 		a.Scope = fmt.Sprintf("for %d of %d histories", len(alike), len(r.Histories))
@@ -204,7 +152,7 @@ func (r CheckResult) answer() report.Answer {
 	if !h.Quirks && r.Verdict != checker.Valid && h.Official == checker.Valid {
 		a.Notes = append(a.Notes, fmt.Sprintf(
 			"%s's rules accept this history. With --maelstrom-quirks, "+
-				"they determine the verdict and the exit code.", cmp.Or(h.found.Tool, "Maelstrom")))
+				"they determine the verdict and the exit code.", cmp.Or(h.Tool, "Maelstrom")))
 	}
 	for _, note := range h.Notes { // a wrong choice of the key may be the whole cause
 		if r.Verdict != checker.Valid && wording.IsAboutKeys(note) {
@@ -218,8 +166,8 @@ func (r CheckResult) answer() report.Answer {
 func (r CheckResult) remarks() []string {
 	var sum report.Result
 	for _, h := range r.Histories {
-		sum.Unserved.Add(h.found.Unserved)
-		sum.NullLists += h.found.NullLists
+		sum.Unserved.Add(h.Unserved)
+		sum.NullLists += h.NullLists
 	}
 	return sum.Remarks()
 }

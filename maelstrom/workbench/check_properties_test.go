@@ -12,6 +12,7 @@ import (
 	"maelraft/internal/testseed"
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/history"
+	"maelraft/maelstrom/workbench/internal/check"
 	"maelraft/maelstrom/workbench/internal/options"
 )
 
@@ -21,17 +22,17 @@ type textChecker struct {
 	dir string
 }
 
-func (c textChecker) check(text string, opts CheckOptions) (CheckedHistory, error) {
+func (c textChecker) check(text string, opts CheckOptions) (check.Result, error) {
 	opts.Files = []string{writeFile(c.T, c.dir, "history", text)}
 	r, err := Check(c.Context(), opts, io.Discard)
 	if err != nil {
-		return CheckedHistory{}, err
+		return check.Result{}, err
 	}
 	return r.Histories[0], nil
 }
 
 // mustCheck names the workload only if the operations do not identify it.
-func (c textChecker) mustCheck(text string, h *drawnHistory) CheckedHistory {
+func (c textChecker) mustCheck(text string, h *drawnHistory) check.Result {
 	c.Helper()
 	opts := optionsFor(h)
 	got, err := c.check(text, opts)
@@ -124,11 +125,11 @@ func unnoticedCuts(h *drawnHistory) []string {
 
 // hasOnly reports whether the strict verdict is invalid by no other rules than the named ones. A
 // silent node may also be why a function never succeeded.
-func hasOnly(got CheckedHistory, rules ...string) bool {
+func hasOnly(got check.Result, rules ...string) bool {
 	if got.Checked.Strict.Counts[checker.SilentNode] > 0 {
 		rules = append(rules, "no-success")
 	}
-	for _, cause := range got.Causes {
+	for _, cause := range got.Found {
 		about := cause.Subject.OrReleased(cause.Anomaly, cause.Text)
 		if cause.Strict == checker.Invalid && !slices.Contains(rules, about.Name) {
 			return false
@@ -163,7 +164,7 @@ func TestAnotherSpellingGetsTheSameVerdict(t *testing.T) {
 	})
 }
 
-func (c textChecker) checkSpelling(h *drawnHistory, want CheckedHistory, s spelling) {
+func (c textChecker) checkSpelling(h *drawnHistory, want check.Result, s spelling) {
 	text := strings.Join(s.lines(h), "")
 	got := c.mustCheck(text, h)
 	// Only their times show which reads of Maelstrom's g-set are final.

@@ -50,7 +50,7 @@ func TestRunsOfReleases(t *testing.T) {
 	} {
 		dir := copyRun(t, release, "valid")
 		r := checkPath(t, dir)
-		if r.Verdict != checker.Valid || r.Histories[0].Operations.Total != operations {
+		if r.Verdict != checker.Valid || r.Histories[0].Figures.Operations.Total != operations {
 			t.Errorf("%s: %+v", release, r)
 		}
 		lines := slices.Collect(strings.Lines(readFile(t, dir, store.HistoryFile)))

@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"maelraft/maelstrom/internal/base/printable"
+	"maelraft/maelstrom/workbench/history"
 	"maelraft/maelstrom/workbench/internal/options"
 	"maelraft/maelstrom/workbench/internal/replay"
 	"maelraft/maelstrom/workbench/internal/virtual"
@@ -83,11 +84,11 @@ func readSchedule(file string) (virtual.Schedule, error) {
 	if err != nil {
 		err = fmt.Errorf("%w; maelraft search stores a schedule with each finding",
 			errors.Unwrap(err))
-		return virtual.Schedule{}, &FileError{File: file, Err: err}
+		return virtual.Schedule{}, &history.FileError{File: file, Err: err}
 	}
 	schedule, err := virtual.ParseSchedule(text)
 	if err != nil {
-		return schedule, &FileError{File: file, Err: err}
+		return schedule, &history.FileError{File: file, Err: err}
 	}
 	return schedule, nil
 }

@@ -231,16 +231,3 @@ func (e journalEntry) appendLine(line []byte, start time.Duration) []byte {
 	line = append(line, e.message.Body...)
 	return append(line, '}', '\n')
 }
-
-// JournalLine is one line of messages.jsonl, as appendLine writes it, or the
-// note at its end, for encoding/json. ReadJournal is faster.
-type JournalLine struct {
-	Src      string          `json:"src"`
-	Dest     string          `json:"dest"`
-	Type     string          `json:"type"`
-	Sent     int64           `json:"sent_ns"`
-	Received *int64          `json:"received_ns"`
-	Dropped  *int64          `json:"dropped_ns"`
-	Body     json.RawMessage `json:"body"`
-	Note     string          `json:"note"`
-}

@@ -41,7 +41,7 @@ func TestMaelstromsReportHasTheEvidence(t *testing.T) {
 	const line = "n0 printed on stderr: node.rb:3: no"
 	r := Result{Verdict: checker.Invalid, Findings: []Finding{{Evidence: []string{line}}}}
 	var text strings.Builder
-	if NewPrinter(&text, false).ReportMaelstrom(r, "{}"); !strings.Contains(text.String(), line) {
+	if NewPrinter(&text, false).DetailsMaelstrom(r, "{}"); !strings.Contains(text.String(), line) {
 		t.Error(text.String())
 	}
 }

@@ -10,7 +10,7 @@ import (
 
 func terminalText(r Result) string {
 	var text strings.Builder
-	NewPrinter(&text, false).Report(r)
+	NewPrinter(&text, false).Conclude(r, r.Answer())
 	return text.String()
 }
 

@@ -28,9 +28,6 @@ const (
 // maxMessageTypes is how many types of message the report lists.
 const maxMessageTypes = 8
 
-// Report prints the details of a test, and then its answer.
-func (p *Printer) Report(r Result) { p.Conclude(r, r.Answer()) }
-
 // Conclude prints what a test has measured and found, and then an answer. A terminal gets a summary
 // in place of the details.
 func (p *Printer) Conclude(r Result, a Answer) {
@@ -456,24 +453,6 @@ func quantileName(q float64) string {
 		return "max"
 	}
 	return fmt.Sprintf("p%.4g", 100*q)
-}
-
-// WriteReasons writes why the verdict is not valid. If it is valid, the reasons apply to the other
-// set of rules. Causes.Write is more exact: it labels each reason with its own verdict.
-func WriteReasons(b *strings.Builder, reasons []string, verdict checker.Verdict, quirks bool) {
-	label := "Not valid"
-	switch {
-	case verdict == checker.Unknown:
-		label = "Inconclusive"
-	case verdict != checker.Valid:
-	case quirks:
-		label = "Not valid if judged strictly"
-	default:
-		label = "Not valid as Maelstrom judges"
-	}
-	for _, reason := range reasons {
-		printable.Fprintf(b, "%s: %s\n", label, reason)
-	}
 }
 
 // reportFinals writes the result of the final operations, if there were any.

@@ -11,12 +11,6 @@ import (
 // strictWarning starts each finding that does not count toward Maelstrom's verdict.
 const strictWarning = "WARN by maelraft's strict rules: "
 
-// ReportMaelstrom prints the final block of maelstrom test: its details, and then the verdict.
-func (p *Printer) ReportMaelstrom(r Result, resultsMap string) {
-	p.DetailsMaelstrom(r, resultsMap)
-	p.Verdict(r.Verdict)
-}
-
 // DetailsMaelstrom prints the strict findings as warnings, the reasons for Maelstrom's verdict, and
 // then, as Maelstrom does, the results map.
 func (p *Printer) DetailsMaelstrom(r Result, resultsMap string) {

@@ -350,8 +350,12 @@ func checkMessagesFile(t *testing.T, r Result) {
 	lines := strings.Split(strings.TrimSuffix(text, "\n"), "\n")
 	for _, line := range lines[:len(lines)-1] {
 		l := struct {
-			ID *int
-			network.JournalLine
+			ID              *int
+			Src, Dest, Type string
+			Dropped         *int64 `json:"dropped_ns"`
+			Sent            int64  `json:"sent_ns"`
+			Received        *int64 `json:"received_ns"`
+			Body            json.RawMessage
 		}{}
 		if err := json.Unmarshal([]byte(line), &l); err != nil || l.ID == nil || seen[*l.ID] ||
 			l.Src == "" || l.Dest == "" || l.Type == "" || len(l.Body) == 0 {

@@ -22,8 +22,6 @@ var retryNotAdmitted = backend.Error(official.Timeout, "this attempt was not adm
 // namedCalls are the requests of named clients that the node has not answered. A retry shares the
 // reply of the original. If the node got both, it could reject one and still execute the other.
 type namedCalls struct {
-	equalJSON func(a, b []byte) bool
-
 	mu    sync.Mutex
 	calls map[callKey]*call
 }
@@ -61,7 +59,7 @@ func (n *namedCalls) join(key callKey, body jsonl.Object, done func(backend.Repl
 // isRetry reports whether a request repeats the original one. A false result is always safe: the
 // client learns that the outcome is unknown.
 func (n *namedCalls) isRetry(original, request []byte) bool {
-	return bytes.Equal(original, request) || n.equalJSON(original, request)
+	return bytes.Equal(original, request) || equalJSON(original, request)
 }
 
 // mayInclude reports whether the start of an unparsed request may be that of a retry of a call.

@@ -45,7 +45,7 @@ func TestRetryInFlightIsComparedByMeaning(t *testing.T) {
 			rows[strings.ReplaceAll(text, "~", `\u`)] = row
 		}
 	}
-	check := retryChecker(t, nil)
+	check := retryChecker(t)
 	for first := range rows {
 		for second := range rows {
 			check(`{"type":"x","msg_id":1,"v":`+first+`}`,
@@ -57,17 +57,10 @@ func TestRetryInFlightIsComparedByMeaning(t *testing.T) {
 // A service or a program of --bin may take requests that are no kv.Value.
 func TestRetryInFlightBeyondLimitsOfValue(t *testing.T) {
 	request := `{"type":"x","msg_id":1,"v":` + strings.Repeat("1", kv.MaxDigits+1) + `}`
-	check := retryChecker(t, nil)
+	check := retryChecker(t)
 	check(request, request, true)
 	check(request, strings.Replace(request, `"x"`, `"\u0078"`, 1), true)
 	check(request, strings.Replace(request, "11", "12", 1), false)
-}
-
-func TestRetryInFlightWithOwnComparison(t *testing.T) {
-	const request = `{"type":"x","msg_id":1}`
-	check := retryChecker(t, func(_, _ []byte) bool { return false })
-	check(request, request, true)
-	check(request, `{"msg_id":1,"type":"x"}`, false)
 }
 
 // A retry must be recognized by the same rules in flight and after it has been applied.
@@ -92,13 +85,8 @@ func FuzzEqualJSON(f *testing.F) {
 
 // retryChecker returns a function that submits a second request while the first is in flight. It
 // checks that the second shares the reply if it is a retry, and otherwise gets a timeout.
-func retryChecker(
-	t *testing.T, equalJSON func(a, b []byte) bool,
-) func(first, second string, isRetry bool) {
+func retryChecker(t *testing.T) func(first, second string, isRetry bool) {
 	e, node := newTestEndpoint(time.Minute)
-	cfg := e.EndpointConfig
-	cfg.EqualJSON = equalJSON
-	e = NewEndpoint(cfg)
 	return func(first, second string, isRetry bool) {
 		var got backend.Reply
 		e.submit("a", parse(first), func(backend.Reply) {})

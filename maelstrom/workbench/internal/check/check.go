@@ -28,7 +28,7 @@ type Options struct {
 	Quirks, Raft                                                     bool
 }
 
-// Result is the outcome for one history. See workbench.CheckedHistory.
+// Result is the outcome for one history.
 type Result struct {
 	report.Result // has the verdicts and the findings, and the counts of the operations
 
