@@ -33,12 +33,7 @@ func (r *Remote) Backup(ctx context.Context, w io.Writer, maxSilence time.Durati
 		return err
 	}
 	defer response.Body.Close()
-	switch response.StatusCode {
-	case http.StatusOK:
-	case http.StatusNotFound:
-		return errors.New("the node runs a release without backups: upgrade it, " +
-			"or stop it and use --offline")
-	default:
+	if response.StatusCode != http.StatusOK {
 		return refusalIn(response)
 	}
 	_, err = io.Copy(w, watchedReader{response.Body, silence, maxSilence})

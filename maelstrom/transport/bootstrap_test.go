@@ -4,39 +4,35 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"net"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
 
-	"maelraft/maelstrom/internal/server/mesh"
+	"maelraft/maelstrom/internal/backend"
 )
 
 // bootstraps records with how many initial voters each node has started.
 type bootstraps struct {
 	mu     sync.Mutex
 	counts map[string]int // of founders
-	inputs sync.Map       // of *logText, by node
+	nodes  sync.Map       // of Cluster.Nodes, by node
 	late   atomic.Bool    // n3 cannot dial
 }
 
 // own configures an Own node, whose data records some initial voters.
 func (b *bootstraps) own(c *config, founders []string) {
 	name, dial := c.name, c.dial
-	c.identity = &mesh.Identity{ID: "id-of-" + name, Peers: map[string]string{}}
-	c.node, c.bootstrap, c.own = nil, true, &Own{Founders: founders, Node: func(n int) Node {
-		return func(ctx context.Context, in io.Reader, out, logs io.Writer) error {
-			b.mu.Lock()
-			b.counts[name] = n
-			b.mu.Unlock()
-			input := &logText{}
-			b.inputs.Store(name, input)
-			return watchedToy(input)(ctx, in, out, logs)
-		}
+	node := c.useStub(echoing(name))
+	c.bootstrap = true
+	c.own = &Own{Founders: founders, Start: func(cluster backend.Cluster) (backend.Backend, error) {
+		b.mu.Lock()
+		defer b.mu.Unlock()
+		b.counts[name] = cluster.Voters
+		b.nodes.Store(name, cluster.Nodes)
+		return node, nil
 	}}
 	c.dial = func(ctx context.Context, address string) (net.Conn, error) {
 		if name == "n3" && b.late.Load() {
@@ -101,9 +97,9 @@ func TestNewNodesFoundNothing(t *testing.T) {
 		b.expect(t, 1, 1, 1)
 		c.ask("n1", `{"type":"echo"}`, 200, "")
 		// The initial voter comes first, except for the node that has data.
-		for name, want := range map[string]string{"n3": `["n2","n1","n3"]`, "n2": `["n1","n2","n3"]`} {
-			if input, _ := b.inputs.Load(name); !strings.Contains(fmt.Sprint(input), `"node_ids":`+want) {
-				t.Errorf("%s got %.200s", name, input)
+		for name, want := range map[string]string{"n3": "[n2 n1 n3]", "n2": "[n1 n2 n3]"} {
+			if got, _ := b.nodes.Load(name); fmt.Sprint(got) != want {
+				t.Errorf("%s got %v", name, got)
 			}
 		}
 	})

@@ -59,10 +59,9 @@ func (r *Remote) compare(ctx context.Context) (c backend.Comparison, err error) 
 		return c, err
 	}
 	defer response.Body.Close()
-	switch response.StatusCode {
-	case http.StatusOK:
-		err = json.NewDecoder(io.LimitReader(response.Body, mesh.MaxLine)).Decode(&c)
-		return c, err
+	if response.StatusCode != http.StatusOK {
+		return c, refusalIn(response)
 	}
-	return c, refusalIn(response)
+	err = json.NewDecoder(io.LimitReader(response.Body, mesh.MaxLine)).Decode(&c)
+	return c, err
 }

@@ -63,19 +63,15 @@ func (cfg *config) openDirectory(d directory, through []string, place int) (err 
 			return unusableError{err}
 		}
 	}
-	if cfg.own.Start != nil {
-		err = cfg.readFiles(d)
-	} else { // a node that reads and writes lines has only an identity
-		cfg.identity, err = mesh.LoadIdentity(d.path, join.RecordFile)
-	}
-	if err != nil {
+	if err := cfg.readFiles(d); err != nil {
 		return err
 	}
 	cfg.place = place
 	if place < 0 {
 		cfg.place = cfg.identity.Place
 	}
-	if cfg.awaitsLog = d.hasLog && cfg.lineage != nil; cfg.awaitsLog {
+	cfg.awaitsLog = d.hasLog
+	if cfg.awaitsLog {
 		return nil
 	}
 	return cfg.saveRun()
@@ -161,16 +157,14 @@ func (cfg *config) saveRun() error {
 	if err := cfg.identity.SaveIfNew(); err != nil {
 		return err
 	}
-	if cfg.lineage != nil {
-		if err := cfg.extendLineage(); err != nil {
-			return err
-		}
+	if err := cfg.extendLineage(); err != nil {
+		return err
 	}
 	// A later start without --peers needs the location.
 	return cfg.identity.SetLocation(cfg.addresses[cfg.name], cfg.place)
 }
 
-// extendLineage stores a run of an in-process node, and whether it has moved.
+// extendLineage stores a run of the node, and whether it has moved.
 func (cfg *config) extendLineage() error {
 	if err := cfg.lineage.SaveMove(); err != nil {
 		return err
@@ -260,7 +254,7 @@ func (m *member) recordStart(node backend.Backend) error {
 // inheritFork gives a new node of a local cluster the fork of the others. Such a node does not wait
 // to meet its peers, and the parent has started those that have data before it.
 func (o Options) inheritFork(cfg *config) error {
-	if cfg.bootstrap || cfg.lineage == nil || len(cfg.own.Founders) > 0 {
+	if cfg.bootstrap || len(cfg.own.Founders) > 0 {
 		return nil
 	}
 	o.ID = cfg.nodes[0]

@@ -25,6 +25,7 @@
 //
 //	network  connections in memory, which a test can cut
 //	cluster  members on that network, for tests of the transport alone; see inCluster
+//	stub     an in-process node for those members, with scripted replies
 //	raft     members with real Raft nodes, which a test can stop, start and join
 //	alerts   scrapes of real nodes, on which promtool evaluates the alert rules
 package transport

@@ -9,13 +9,9 @@ import (
 
 func TestTableEscapesNodeText(t *testing.T) {
 	t.Parallel()
-	var out strings.Builder
-	remote := &Remote{Status: Status{Node: "n1\x1b[8m\nn2"}}
-	if _, err := WriteTable(&out, []*Remote{remote}); err != nil {
-		t.Fatal(err)
-	}
-	if !strings.Contains(out.String(), `n1\x1b[8m\nn2`) {
-		t.Errorf("%q", out.String())
+	table, _ := tableOf(t, &Remote{Status: Status{Node: "n1\x1b[8m\nn2"}})
+	if !strings.Contains(table, `n1\x1b[8m\nn2`) {
+		t.Errorf("%q", table)
 	}
 }
 

@@ -15,6 +15,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/base/bounded"
 	"maelraft/maelstrom/internal/base/jsonl"
 	"maelraft/maelstrom/internal/base/sockets"
@@ -64,7 +65,8 @@ func inCluster(t *testing.T, nodes int, change func(*config), test func(c *testC
 		defer c.stopAll()
 		for _, name := range names {
 			cfg := c.network.configOf(name, name)
-			cfg.nodes, cfg.addresses, cfg.node, cfg.allowFaults = names, peers, toy, true
+			cfg.nodes, cfg.addresses, cfg.allowFaults = names, peers, true
+			cfg.program, cfg.node = "toy", toy
 			if name == "n1" {
 				cfg.metricsListener = c.network.listen("side")
 			}
@@ -189,15 +191,8 @@ func silent(ctx context.Context, _ io.Reader, _, _ io.Writer) error {
 	return nil
 }
 
-// watchedToy is a toy whose input is also written to a log.
-func watchedToy(input *logText) Node {
-	return func(ctx context.Context, in io.Reader, out, logs io.Writer) error {
-		return toy(ctx, struct {
-			io.Reader
-			io.Closer
-		}{io.TeeReader(in, input), in.(io.Closer)}, out, logs)
-	}
-}
+// withLongTimeout lets clients wait for a toy that is slow.
+func withLongTimeout(c *config) { c.timeout = 5 * time.Second }
 
 // toy is a node that answers each request with the request itself, and "later" after a second. With
 // "via" it forwards the request, and passes on a reply that comes back to it.
@@ -213,7 +208,7 @@ func toy(ctx context.Context, in io.Reader, out, _ io.Writer) error {
 		switch {
 		case typ == "crash":
 			return errors.New("crashed")
-		case typ == "silence" || typ == "linked" || typ == "talks":
+		case typ == "silence":
 		case m.Body.Get("in_reply_to") != nil:
 			send(out, name, client, m.Body.Text())
 		case via != "":
@@ -223,18 +218,24 @@ func toy(ctx context.Context, in io.Reader, out, _ io.Writer) error {
 			if typ == "later" {
 				time.Sleep(time.Second)
 			}
-			body := set(set(m.Body, "msg_id", nil), "in_reply_to", m.Body.Get("msg_id"))
-			body = set(set(body, "type", quote(typ+"_ok")), "by", quote(name))
-			if typ == "status" {
-				body = set(body, "has_leader", []byte("true"))
-			}
-			if key := body.Get("key"); key != nil {
-				body = set(body, "stored_as", quote(string(key)))
-			}
-			send(out, name, m.Src, body.Text())
+			send(out, name, m.Src, echo(name, m.Body).With("in_reply_to", m.Body.Get("msg_id")))
 		}
 	}
 	return errors.New("closed")
+}
+
+// echo returns the reply of a toy, which has the fields of the request.
+func echo(name string, request jsonl.Object) jsonl.Object {
+	body := set(request, "msg_id", nil)
+	body = set(body, "type", quote(request.Type()+"_ok"))
+	body = set(body, "by", quote(name))
+	if request.Type() == backend.TypeStatus {
+		body = set(body, "has_leader", []byte("true"))
+	}
+	if key := body.Get("key"); key != nil {
+		body = set(body, "stored_as", quote(string(key)))
+	}
+	return body
 }
 
 // messages iterates over the valid messages in a stream.

@@ -17,18 +17,6 @@ import (
 	"maelraft/maelstrom/internal/operator/health"
 )
 
-// WriteTable writes the status of some nodes, and of the other members as far as those nodes know
-// it, with the columns of "etcdctl endpoint status". It sends no requests. It reports whether the
-// cluster is healthy.
-func WriteTable(out io.Writer, remotes []*Remote) (well bool, err error) {
-	var given []*health.Observation
-	for _, r := range remotes {
-		given = append(given, r.observation())
-	}
-	report := health.Survey(given, nil)
-	return report.Healthy, report.WriteTable(out)
-}
-
 // WriteHealth finds all members of a cluster from some nodes of [FindRemotes], and writes their
 // status to out, as a table or as JSON. After a table, it writes the verdict to summary, so that
 // out has only the header and the rows. It reports whether the cluster is healthy.

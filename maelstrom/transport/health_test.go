@@ -14,7 +14,6 @@ import (
 
 	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/operator/health"
-	"maelraft/maelstrom/internal/server/mesh"
 )
 
 const (
@@ -27,7 +26,7 @@ const (
 
 // The table shows the nodes in the columns of etcdctl, and the problems of each.
 func TestTable(t *testing.T) {
-	inCluster(t, 3, func(c *config) { c.node = scripted(followerStatus, "") }, func(c *testCluster) {
+	inCluster(t, 3, func(c *config) { c.useStub(scripted(followerStatus, "")) }, func(c *testCluster) {
 		remotes := c.remotes()
 		remotes[0].Status.Version = "v0.0.0-20261223123328-e331a95a1b2c+dirty"
 		remotes[1].Status.Version = "v1.2.3"
@@ -48,16 +47,28 @@ func TestTable(t *testing.T) {
 	})
 }
 
+// tableOf returns the table of status, from what some nodes have reported. It sends no requests.
+func tableOf(t *testing.T, remotes ...*Remote) (table string, isHealthy bool) {
+	t.Helper()
+	var given []*health.Observation
+	for _, r := range remotes {
+		given = append(given, r.observation())
+	}
+	report := health.Survey(given, nil)
+	var out strings.Builder
+	must(t, report.WriteTable(&out))
+	return out.String(), report.Healthy
+}
+
 // wantTable compares a table, without its spaces.
 func wantTable(t *testing.T, remotes []*Remote, well bool, want string) {
 	t.Helper()
-	var table strings.Builder
-	isWell, err := WriteTable(&table, remotes)
-	if err != nil || isWell != well {
-		t.Errorf("all is well: %t, %v", isWell, err)
+	table, isWell := tableOf(t, remotes...)
+	if isWell != well {
+		t.Errorf("all is well: %t", isWell)
 	}
-	if got := strings.Join(strings.Fields(table.String()), " "); got != strings.Join(strings.Fields(want), " ") {
-		t.Errorf("%s\nnot%s", table.String(), want)
+	if got := strings.Join(strings.Fields(table), " "); got != strings.Join(strings.Fields(want), " ") {
+		t.Errorf("%s\nnot%s", table, want)
 	}
 }
 
@@ -95,12 +106,12 @@ func TestProblems(t *testing.T) {
 // From one address, WriteHealth requests the status and /readyz of the other members.
 func TestHealthFindsTheMembers(t *testing.T) {
 	nodes := func(c *config) {
-		read := `{"type":"read_ok"}`
+		barrier := `{"type":"barrier_ok"}`
 		if c.name == "n3" {
-			read = `{"type":"error","code":11,"text":"too late"}`
+			barrier = `{"type":"error","code":11,"text":"too late"}`
 		}
-		c.node = scripted(followerStatus, read)
-		c.identity = &mesh.Identity{ID: "id-of-" + c.name, Peers: map[string]string{}}
+		c.bootstrap = true
+		c.useStub(scripted(followerStatus, barrier))
 	}
 	inCluster(t, 3, nodes, func(c *testCluster) {
 		first := c.remotes()[:1]
@@ -147,7 +158,7 @@ func TestMetricsPortsOfLocalNodes(t *testing.T) {
 
 // A node that waits for its last request is alive, but no longer ready.
 func TestNotReadyDuringShutdown(t *testing.T) {
-	program := func(c *config) { c.program, c.timeout = "toy", 2*time.Second }
+	program := func(c *config) { c.timeout = 2 * time.Second }
 	inCluster(t, 1, program, func(c *testCluster) {
 		answered := make(chan struct{})
 		go func() {
@@ -173,7 +184,7 @@ func TestRestartWithoutPeers(t *testing.T) {
 	for _, o.Peers = range [][]string{{"n1=db1.test:1", "n2=db2.test:1"}, nil, nil} {
 		nodes, addresses, err := o.knownNodes()
 		must(t, err)
-		cfg := config{name: o.ID, addresses: addresses, own: &Own{}}
+		cfg := config{name: o.ID, nodes: nodes, addresses: addresses, own: &Own{}, bootstrap: true}
 		if err := o.configureNode(&cfg); err != nil || cfg.identity.Place != 1 {
 			t.Fatalf("--peers %q: %+v, %v", o.Peers, cfg.identity, err)
 		}

@@ -98,7 +98,7 @@ func TestUnreadRepliesFreeMemory(t *testing.T) {
 
 // A client that sends and reads slowly but steadily is served even when memory is short.
 func TestSteadyClients(t *testing.T) {
-	inCluster(t, 1, nil, func(c *testCluster) {
+	inCluster(t, 1, withLongTimeout, func(c *testCluster) {
 		c.holdMemory(bounded.MaxBuffered * 3 / 4) // by others
 		c.network.slow.Store(true)
 		large := `,"x":"` + strings.Repeat("x", backend.MaxRequest/4) + `"}`
@@ -114,7 +114,7 @@ func TestSteadyClients(t *testing.T) {
 // Requests do not pile up in front of a busy program, which would answer them long after their
 // clients have timed out. A large one is accepted if nothing else waits.
 func TestBusyProgram(t *testing.T) {
-	busy := func(c *config) { c.program, c.node = "slow", deaf }
+	busy := func(c *config) { c.node = deaf }
 	inCluster(t, 1, busy, func(c *testCluster) {
 		for _, size := range []int{2 * maxUnread, 10} {
 			answer := make(chan backend.Reply, 1)
@@ -171,12 +171,12 @@ func TestLargeRequestsAreLimited(t *testing.T) {
 
 // A write does not wait for a read or a membership change, which may be slow whatever their size.
 func TestWritesDoNotWaitForReads(t *testing.T) {
-	inCluster(t, 2, nil, func(c *testCluster) {
-		c.ask("n1/faults", `{"cut":["n2"]}`, 200, "")
+	node := func(c *config) { c.useStub(echoing(c.name, "read", "add_voter")) }
+	inCluster(t, 1, node, func(c *testCluster) {
 		padding := func(n int) string { return `","x":"` + strings.Repeat("x", n) + `"}` }
 		var answers sync.WaitGroup
 		for _, kind := range []string{"read", "add_voter"} {
-			padded := ` {"type":"write","via":"n2","type":"` + kind + padding(httpapi.WorkLimit/3)
+			padded := ` {"type":"write","type":"` + kind + padding(httpapi.WorkLimit/3)
 			answers.Go(func() { c.ask("n1", padded, 504, `"code":0`) })
 		}
 		synctest.Wait()
@@ -190,7 +190,8 @@ func TestWritesDoNotWaitForReads(t *testing.T) {
 // However many clients there are, the node has a limited number of requests. The others wait. A
 // request is dropped if its client disconnects meanwhile, and rejected if it waits for too long.
 func TestManyRequests(t *testing.T) {
-	inCluster(t, 1, nil, func(c *testCluster) {
+	slowNode := func(c *config) { c.useStub(echoing(c.name, "silence")) }
+	inCluster(t, 1, slowNode, func(c *testCluster) {
 		node := c.members["n1"]
 		admitOther := func() bounded.Charge {
 			charge, _ := node.endpoint.Budget.NewClient().Admit(c.Context(), 0, 0)
@@ -253,7 +254,10 @@ func TestIdleConnections(t *testing.T) {
 // client has time to send its request.
 func TestBusyConnections(t *testing.T) {
 	const most = 40
-	few := func(c *config) { c.maxConnections = most }
+	few := func(c *config) {
+		withLongTimeout(c)
+		c.maxConnections = most
+	}
 	inCluster(t, 1, few, func(c *testCluster) {
 		s := c.stream("/stream")
 		defer s.Close()
@@ -414,7 +418,7 @@ func TestClientsWithNames(t *testing.T) {
 // The reply to one copy of a request says nothing about another: a second node may execute what the
 // first has not. At one node, a retry waits for the original.
 func TestCopiesOfRequests(t *testing.T) {
-	inCluster(t, 2, nil, func(c *testCluster) {
+	inCluster(t, 2, withLongTimeout, func(c *testCluster) {
 		const later = `{"type":"later","msg_id":1}`
 		giveUp := func(node string) {
 			ctx, cancel := context.WithTimeout(c.Context(), time.Second/2)
@@ -469,7 +473,7 @@ func TestOtherOrigins(t *testing.T) {
 }
 
 func TestFaults(t *testing.T) {
-	inCluster(t, 2, nil, func(c *testCluster) {
+	inCluster(t, 2, withLongTimeout, func(c *testCluster) {
 		const viaN1 = `{"type":"echo","via":"n1"}`
 		c.ask("n1/faults", `{"cut":["n2"]}`, 200, `{"cut":["n2"]}`)
 		c.ask("n1", viaN2, 504, `"code":0`)

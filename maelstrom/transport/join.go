@@ -56,17 +56,6 @@ func (o Options) validateJoin() error {
 	return nil
 }
 
-// configureJoin lets the node join a cluster and admit others, if it can follow the membership.
-func (o Options) configureJoin(cfg *config) error {
-	if o.Bin == "" && cfg.own.Start != nil {
-		return cfg.prepareJoin(o.Join, o.OwnDir())
-	}
-	if len(o.Join) > 0 {
-		return errors.New("--join needs a node that maelstrom.RunServer starts")
-	}
-	return nil
-}
-
 // prepareJoin completes the configuration of an in-process node from its data directory.
 func (cfg *config) prepareJoin(through []string, dir string) error {
 	record, err := join.ReadRecord(dir)

@@ -91,6 +91,7 @@ func TestLimitsAreCountedAndLogged(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			log := &logText{}
 			change := func(c *config) {
+				c.timeout = 2 * time.Second // longer than "later" takes
 				if c.name == "n1" {
 					c.log, c.maxConnections = slog.New(slog.NewTextHandler(log, nil)), most
 				}

@@ -229,18 +229,12 @@ func (n *lineNode) Submit(r backend.Request, done func(backend.Reply)) {
 	line := jsonl.AppendMessage(nil, r.Client, n.member.name,
 		body.With("msg_id", strconv.AppendInt(nil, r.ID, 10)))
 
-	// Requests leave half of the queue to the peers, so that load does not cut the node off. An Own
-	// answers within the clients' timeout by itself, except for a membership change.
-	limit, timeout := mesh.MaxQueue/2, backend.ChangeTimeoutFactor*n.member.timeout
-	if n.member.program != "" {
-		limit, timeout = len(line)+maxUnread, n.member.timeout
-	}
 	key := requestKey{r.Client, r.ID}
 	n.mu.Lock()
-	timer := time.AfterFunc(timeout, func() { n.finish(key, backend.NoReply) })
+	timer := time.AfterFunc(n.member.timeout, func() { n.finish(key, backend.NoReply) })
 	n.pending[key] = pendingRequest{done, timer}
 	n.mu.Unlock()
-	if !n.write(line, limit) {
+	if !n.write(line, len(line)+maxUnread) {
 		n.finish(key, backend.NotSent)
 	}
 }
@@ -256,7 +250,7 @@ func (n *lineNode) deliver(message jsonl.Message) bool {
 // send it for any error that a handler returns.
 func (n *lineNode) replyOf(body jsonl.Object) backend.Reply {
 	reply := backend.Verbatim(body)
-	if reply.IsError() && n.member.program != "" {
+	if reply.IsError() {
 		code, hasCode := body.Int("code")
 		isOutage := code == official.Timeout || code == official.TemporarilyUnavailable
 		reply.Chosen = !hasCode || !isOutage
@@ -280,11 +274,7 @@ func (n *lineNode) finish(key requestKey, reply backend.Reply) bool {
 func (n *lineNode) Receive(from string, body jsonl.Object) { n.writeMessage(from, body.Text()) }
 
 // PeerChanged implements backend.Backend. A program would not understand the event.
-func (n *lineNode) PeerChanged(peer string, event backend.PeerEvent) {
-	if n.member.program == "" {
-		n.writeMessage(peer, []byte(`{"type":"`+event+`"}`))
-	}
-}
+func (n *lineNode) PeerChanged(string, backend.PeerEvent) {}
 
 // Drain implements backend.Backend. A Node shuts down by itself when its context ends.
 func (n *lineNode) Drain() {}

@@ -19,7 +19,8 @@ import (
 func TestNodeRestarts(t *testing.T) {
 	inCluster(t, 1, func(c *config) { c.restart = true }, func(c *testCluster) {
 		c.ask("n1", `{"type":"crash"}`, 504, `"code":0`)
-		c.ask("n1", `{"type":"echo"}`, 200, `"by":"n1"`) // long after
+		time.Sleep(restartDelay)
+		c.ask("n1", `{"type":"echo"}`, 200, `"by":"n1"`)
 		go c.ask("n1", `{"type":"crash"}`, 504, `"code":0`)
 		synctest.Wait()
 		c.ask("n1", `{"type":"echo"}`, 503, `"code":11`)
@@ -126,7 +127,7 @@ func TestShutdownAnswersPendingRequests(t *testing.T) {
 
 // A program has the clients' timeout to reply, and no more.
 func TestProgramsAnswerInTime(t *testing.T) {
-	inCluster(t, 1, func(c *config) { c.program = "toy" }, func(c *testCluster) {
+	inCluster(t, 1, nil, func(c *testCluster) {
 		start := time.Now()
 		c.ask("n1", `{"type":"echo","via":"nobody"}`, 501, "")
 		c.ask("n1", `{"type":"silence"}`, 504, `"code":0`)

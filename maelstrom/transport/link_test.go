@@ -13,7 +13,6 @@ import (
 	"testing"
 	"time"
 
-	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/base/sockets"
 	"maelraft/maelstrom/internal/server/mesh"
 )
@@ -75,7 +74,7 @@ func TestLostWhileDown(t *testing.T) {
 		time.Sleep(time.Second)
 		start := time.Now()
 		c.ask("n1", viaN2, 504, `{"type":"error","code":0,`)
-		c.wantElapsed(start, backend.ChangeTimeoutFactor*time.Second)
+		c.wantElapsed(start, c.members["n1"].timeout)
 		c.ask("n1", `{"type":"echo"}`, 200, `"by":"n1"`)
 		if dropped := c.members["n1"].mesh.Status()["n2"].Dropped; dropped != 1 {
 			t.Errorf("%d messages were dropped", dropped)
@@ -98,7 +97,7 @@ func TestLeavingNodeMakesNoLinks(t *testing.T) {
 
 // A line that takes longer than the silence limit does not break the link.
 func TestSlowLine(t *testing.T) {
-	inCluster(t, 2, nil, func(c *testCluster) {
+	inCluster(t, 2, withLongTimeout, func(c *testCluster) {
 		c.network.slow.Store(true)
 		long := strings.Repeat("x", 100_000)
 		c.ask("n1", `{"type":"echo","via":"n2","long":"`+long+`"}`, 200, long)
@@ -241,11 +240,11 @@ func TestLinksAreLogged(t *testing.T) {
 // An Own node is told while messages reach a peer and come back, even during a long one. It is also
 // told while a long one arrives.
 func TestLinkedPeers(t *testing.T) {
-	const fromN2 = `{"src":"n2","dest":"n1","body":`
-	input := &logText{}
+	var input *logText
 	change := func(c *config) {
+		node := c.useStub(scripted("", ""))
 		if c.name == "n1" {
-			c.node = watchedToy(input)
+			input = node.events
 		}
 	}
 	inCluster(t, 2, change, func(c *testCluster) {
@@ -255,10 +254,10 @@ func TestLinkedPeers(t *testing.T) {
 			before := len(input.String())
 			time.Sleep(time.Second)
 			told := input.String()[before:]
-			if n := strings.Count(told, fromN2+`{"type":"linked"}}`); n < least || n > most {
+			if n := strings.Count(told, "linked n2"); n < least || n > most {
 				t.Errorf("%s: told %d times in a second", when, n)
 			}
-			return strings.Count(told, fromN2+`{"type":"talks"}}`)
+			return strings.Count(told, "talks n2")
 		}
 		second("at first", 9, 11)
 		long := []byte(strings.Repeat("x", 200_000))

@@ -39,12 +39,12 @@ type config struct {
 	place      int  // the node's index in --peers
 	awaitsLog  bool // the run begins only when the log has been read
 	identity   *mesh.Identity
-	lineage    *mesh.Lineage // nil unless own runs in-process
-	unusable   error         // why the node of the services must not start, or nil
-	bootstrap  bool          // own learns the initial voters from its peers
-	joining    *joining      // nil unless own follows the membership
-	cannotJoin bool          // own provides the services of a program; see backend.Advice
-	// or one that reads and writes lines.
+	lineage    *mesh.Lineage
+	unusable   error    // why the node of the services must not start, or nil
+	bootstrap  bool     // own learns the initial voters from its peers
+	joining    *joining // nil unless own follows the membership
+	cannotJoin bool     // own provides the services of a program; see backend.Advice
+	// or a program, which reads and writes lines.
 	node        Node
 	program     string        // the name of the program of --bin
 	restart     bool          // restart the node when it exits
@@ -103,7 +103,7 @@ func newMember(cfg config) *member {
 	if cfg.bootstrap {
 		links.InitialVoters = cfg.own.Founders
 	}
-	inProcess := cfg.own != nil && cfg.own.Start != nil
+	inProcess := cfg.own != nil
 	if inProcess {
 		links.ReceiveFrame = m.receiveFrame
 		links.Dynamic, links.Incarnation, links.Lineage = true, cfg.incarnation, cfg.lineage
@@ -194,6 +194,9 @@ func start(ctx context.Context, f func(context.Context)) (stop func()) {
 
 // runNode finds the node's cluster, and runs the node until the context ends or it fails.
 func (m *member) runNode(ctx context.Context, up func()) error {
+	if m.lines != nil {
+		return m.lines.run(ctx, m.node, m.nodes, up)
+	}
 	cluster := backend.Cluster{
 		ID: m.name, Nodes: m.nodes, Send: m.mesh.Send, SendFrame: m.mesh.SendFrame,
 		Incarnation: m.incarnation, MembersChanged: m.mesh.SetMembers,
@@ -208,14 +211,6 @@ func (m *member) runNode(ctx context.Context, up func()) error {
 			return err
 		}
 	}
-	if m.lines != nil {
-		node := m.node
-		if m.own != nil {
-			node = m.own.Node(cluster.Voters)
-		}
-		return m.lines.run(ctx, node, cluster.Nodes, up)
-	}
-
 	err := m.runInProcess(ctx, cluster, up)
 	m.failure = cmp.Or(err, m.failure) // also if the stop has begun meanwhile
 	return err

@@ -57,6 +57,7 @@ func (r recorder) Close() error {
 // inProcess gives each member a recorder. All write to one log.
 func inProcess(log *logText) func(*config) {
 	return func(c *config) {
+		c.program, c.node = "", nil
 		c.bootstrap, c.identity = true, &mesh.Identity{ID: "id-of-" + c.name, Peers: map[string]string{}}
 		c.own = &Own{Start: func(cluster backend.Cluster) (backend.Backend, error) {
 			fmt.Fprintln(log, "start", cluster.ID, cluster.Nodes, cluster.Voters)
@@ -128,7 +129,18 @@ func TestUndeliveredReplyOnStream(t *testing.T) {
 // The error of a program keeps its code and all of its fields.
 func TestProgramErrorIsPassedOn(t *testing.T) {
 	const reply = `{"code":1000,"type":"error","retry":{"after":1.0}}`
-	program := func(c *config) { c.program, c.node = "toy", scripted("", reply) }
+	node := func(ctx context.Context, in io.Reader, out, _ io.Writer) error {
+		context.AfterFunc(ctx, func() { in.(io.Closer).Close() })
+		for m := range messages(in) {
+			body := split([]byte(reply))
+			if m.Body.Type() == "init" {
+				body = echo(m.Dest, m.Body)
+			}
+			send(out, m.Dest, m.Src, body.With("in_reply_to", m.Body.Get("msg_id")))
+		}
+		return nil
+	}
+	program := func(c *config) { c.node = node }
 	inCluster(t, 1, program, func(c *testCluster) { c.ask("n1", `{"type":"read"}`, 500, reply) })
 }
 

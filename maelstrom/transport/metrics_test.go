@@ -1,8 +1,6 @@
 package transport
 
 import (
-	"context"
-	"io"
 	"strings"
 	"testing"
 	"time"
@@ -26,7 +24,7 @@ func TestRemoteMessages(t *testing.T) {
 
 // The requests, messages and links of any program are counted, including rejected requests.
 func TestMetricsOfPrograms(t *testing.T) {
-	inCluster(t, 3, func(c *config) { c.program = "toy" }, func(c *testCluster) {
+	inCluster(t, 3, nil, func(c *testCluster) {
 		c.ask("n1", `{"type":"echo"}`, 200, "")
 		c.ask("n1", `{"type":"echo","via":"n2"}`, 200, "")
 		c.ask("n1", `{"type":"read","via":"seq-kv"}`, 501, "")
@@ -62,39 +60,25 @@ func TestMetricsOfPrograms(t *testing.T) {
 	})
 }
 
-// scripted is an Own node with fixed replies to status and read. It ignores those that are empty.
-func scripted(status, read string) Node {
-	return func(ctx context.Context, in io.Reader, out, _ io.Writer) error {
-		context.AfterFunc(ctx, func() { in.(io.Closer).Close() })
-		replies := map[string]string{
-			"init": `{"type":"init_ok"}`, "status": status, "read": read,
-			"barrier": `{"type":"error","code":10}`,
-		}
-		for m := range messages(in) {
-			if body := replies[m.Body.Type()]; body != "" {
-				send(out, m.Dest, m.Src, split([]byte(body)).With("in_reply_to", m.Body.Get("msg_id")))
-			}
-		}
-		return nil
-	}
-}
-
 // /livez fails if the node needs a restart, and /readyz if it cannot serve reads.
 func TestHealth(t *testing.T) {
 	const fine = `{"type":"status_ok","role":"follower"}`
 	for _, test := range []struct {
-		program, status, read string
-		live, ready           int
+		program, status, barrier string
+		live, ready              int
 	}{
-		{"", fine, `{"type":"read_ok","value":1}`, 200, 200},
-		{"", fine, `{"type":"error","code":20,"text":"there is no such key"}`, 200, 200},
+		{"", fine, `{"type":"barrier_ok"}`, 200, 200},
 		{"", fine, `{"type":"error","code":11,"text":"there is no leader"}`, 200, 503},
 		{"", `{"type":"status_ok","failed":true}`, `{"type":"error","code":13}`, 503, 503},
 		{"", "", "", 200, 503}, // it does not answer
 		{"toy", "", "", 200, 200},
 	} {
 		t.Run("", func(t *testing.T) {
-			node := func(c *config) { c.program, c.node = test.program, scripted(test.status, test.read) }
+			node := func(c *config) {
+				if test.program == "" {
+					c.useStub(scripted(test.status, test.barrier))
+				}
+			}
 			inCluster(t, 1, node, func(c *testCluster) {
 				start := time.Now()
 				live, _ := c.get("n1/livez")

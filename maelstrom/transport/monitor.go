@@ -80,7 +80,7 @@ func (m *member) probes() monitor.Probes {
 		Name: m.name, IsUp: func() bool { return m.backend() != nil }, IsStopping: m.stopping.Load,
 		Conflict: m.mesh.Conflict, Certificate: m.checkCertificate, IsJoining: m.isJoining,
 	}
-	if m.program == "" {
+	if m.own != nil {
 		p.Call, p.TakeUnserved = m.endpoint.Call, m.endpoint.TakeUnserved
 	}
 	return p

@@ -16,7 +16,8 @@ import (
 // probes at the addresses n1 and side.
 func withoutQuorum(t *testing.T, timeout time.Duration, test func(c *testCluster)) {
 	inCluster(t, 1, func(c *config) {
-		c.node, c.timeout = scripted(`{"type":"status_ok"}`, ""), timeout
+		c.timeout = timeout
+		c.useStub(scripted(`{"type":"status_ok"}`, ""))
 		c.maxConnections = httpapi.MonitoringLimit()
 	}, test)
 }

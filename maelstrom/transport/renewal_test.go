@@ -48,10 +48,8 @@ func (c secureCluster) statusTable() string {
 	remotes, err := findRemotes(c.Context(), []string{"n1:80"}, credentials, buffer(c.dial))
 	must(c.T, err)
 	defer remotes[0].Close()
-	var table strings.Builder
-	_, err = WriteTable(&table, remotes)
-	must(c.T, err)
-	return table.String()
+	table, _ := tableOf(c.T, remotes...)
+	return table
 }
 
 func hosts(names ...string) func(*x509.Certificate) {

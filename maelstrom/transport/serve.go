@@ -32,15 +32,12 @@ type Own struct {
 	Founders []string
 	// Member is the ID in Raft that the node's data records, or "" if it has no data yet.
 	Member string
-	// Node returns a node that reads and writes lines. The initial voters are the first founders
-	// nodes that init names, or all of them if founders is 0.
-	Node func(founders int) Node
 	// Metrics has the node's metrics. The transport adds its own, and serves them all.
 	Metrics *prometheus.Registry
 	// MetricsAddr is the node argument --metrics-addr, which applies unless Options has its own.
 	MetricsAddr string
 
-	// Start replaces Node with a node that the transport calls directly. Only RunServer can set it.
+	// Start starts the node, which the transport then calls directly.
 	Start backend.Start
 	// Lock locks the node's directory until Serve has returned, and reports whether it has a log.
 	// Serve calls it before it changes anything there. It may be nil.
@@ -153,7 +150,10 @@ func (o Options) configureNode(cfg *config) error {
 	if err := o.inheritFork(cfg); err != nil {
 		return err
 	}
-	return o.configureJoin(cfg)
+	if o.Bin != "" {
+		return nil // a program cannot follow the membership
+	}
+	return cfg.prepareJoin(o.Join, o.OwnDir())
 }
 
 // programArgs returns the arguments of the program of --bin.

@@ -1,7 +1,6 @@
 package transport
 
 import (
-	"context"
 	"io"
 	"log/slog"
 	"os"
@@ -17,12 +16,12 @@ import (
 	"maelraft/maelstrom/internal/base/sockets"
 )
 
-// withServices gives a program services, with a toy as their node.
+// withServices gives a program services, with a stub as their node.
 func withServices(c *config) {
 	own := *c
-	own.node, own.bootstrap = nil, true
-	own.own = &Own{Node: func(int) Node { return toy }}
-	c.program, c.services = "toy", newServices(own)
+	own.bootstrap = true
+	own.useStub(echoing(c.name))
+	c.services = newServices(own)
 }
 
 func TestServices(t *testing.T) {
@@ -42,16 +41,18 @@ func TestServices(t *testing.T) {
 }
 
 // slowServices returns services whose node takes some time to start, and a queue for their replies.
-func slowServices(t *testing.T, late time.Duration) (*services, *bounded.Queue) {
-	s := newServices(config{
-		name: "n1", nodes: []string{"n1"}, bootstrap: true, timeout: time.Second, log: slog.New(slog.DiscardHandler),
-		own: &Own{Node: func(int) Node {
-			return func(ctx context.Context, in io.Reader, out, logs io.Writer) error {
-				sockets.Sleep(ctx, late)
-				return toy(ctx, in, out, logs)
-			}
-		}},
-	})
+func slowServices(
+	t *testing.T, late time.Duration, answer func(jsonl.Object) string,
+) (*services, *bounded.Queue) {
+	cfg := config{
+		name: "n1", nodes: []string{"n1"}, timeout: time.Second, log: slog.New(slog.DiscardHandler),
+	}
+	node := cfg.useStub(answer)
+	cfg.own.Start = func(backend.Cluster) (backend.Backend, error) {
+		sockets.Sleep(t.Context(), late)
+		return node, nil
+	}
+	s := newServices(cfg)
 	t.Cleanup(start(t.Context(), s.run))
 	return s, bounded.NewQueue()
 }
@@ -65,7 +66,7 @@ func TestServicesStartLate(t *testing.T) {
 		2 * time.Second: `{"src":"lin-kv","dest":"n1","body":{"type":"error","code":11,"text":"not done: the node is down or overloaded","in_reply_to":7}}`,
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			s, answers := slowServices(t, late)
+			s, answers := slowServices(t, late, echoing("n1"))
 			start := time.Now()
 			s.handle(t.Context(), toService("lin-kv", `{"type":"read","msg_id":7}`), answers)
 			if got := readLine(answers); got != want {
@@ -92,7 +93,7 @@ func readLine(q *bounded.Queue) string {
 func TestServicesHaveLimits(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		s, answers := slowServices(t, 2*time.Second)
+		s, answers := slowServices(t, 2*time.Second, echoing("n1"))
 		const others = serviceBudget - 10*serviceOverhead
 		s.budget.TryAcquire(others)
 		request := `{"x":"` + strings.Repeat("x", serviceOverhead-8) + `"}`
@@ -116,10 +117,8 @@ func TestServiceTimeoutHasCode13(t *testing.T) {
 	t.Parallel()
 	for service, kind := range map[string]string{"lin-kv": "write", "seq-kv": "cas", "lin-tso": "ts"} {
 		synctest.Test(t, func(t *testing.T) {
-			s, answers := slowServices(t, 0)
+			s, answers := slowServices(t, 0, scripted("", ""))
 			synctest.Wait()
-			// The node gets no more requests, so it never replies.
-			s.lines.stdin.Store(bounded.NewQueue())
 			s.handle(t.Context(), toService(service, `{"type":"`+kind+`","msg_id":7}`), answers)
 			if got := readLine(answers); !strings.Contains(got, `"code":13,`) {
 				t.Errorf("%s: got %s", service, got)

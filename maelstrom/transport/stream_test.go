@@ -65,7 +65,7 @@ func (s *testStream) wants(parts ...string) {
 // A stream carries any number of requests, and each reply as soon as it is ready. A malformed line
 // gets an error, and does not end the stream.
 func TestStream(t *testing.T) {
-	inCluster(t, 2, nil, func(c *testCluster) {
+	inCluster(t, 2, withLongTimeout, func(c *testCluster) {
 		s := c.stream("/stream")
 		fmt.Fprint(s, `{"type":"later","via":"n2","msg_id":1}`+"\n\n\r\n"+` {"type":"echo","msg_id":"two"} `+"\r\n")
 		s.wants(`"type":"echo_ok"`, `"in_reply_to":"two"`)
@@ -168,7 +168,7 @@ func checkUnreadStream(c *testCluster, read, most int) {
 // The requests of all streams together are limited. The others wait, and no stream starves another.
 // A client with one request at a time does not wait for those that pipeline.
 func TestStreamsShareTheBudget(t *testing.T) {
-	inCluster(t, 1, nil, func(c *testCluster) {
+	inCluster(t, 1, withLongTimeout, func(c *testCluster) {
 		other := c.stream("/stream")
 		defer other.Close()
 		const many = maxTiny/bounded.InitialWindow + 10
@@ -189,7 +189,7 @@ func TestStreamsShareTheBudget(t *testing.T) {
 		fmt.Fprint(other, `{"type":"later"}`+"\n"+`{"type":"echo"}`+"\n")
 		other.wants("later_ok")
 		other.wants("echo_ok")
-		if took := time.Since(start); took > c.members["n1"].timeout*backend.ChangeTimeoutFactor {
+		if took := time.Since(start); took > c.members["n1"].timeout {
 			t.Errorf("it took %v", took)
 		}
 	})

@@ -64,7 +64,6 @@ func inSecureCluster(t *testing.T, nodes int, test func(c secureCluster)) {
 	inCluster(t, nodes, func(c *config) {
 		certify(t, s.dir, c.name+"="+c.name)
 		c.credentials, c.dial = sockets.NodeCredentials(s.dir, c.name), distant(c.dial, 0)
-		c.program = "toy"
 		if c.name == "n1" {
 			s.reload = make(chan os.Signal)
 			c.log, c.supervision.reload = slog.New(slog.NewTextHandler(s.log, nil)), s.reload
@@ -301,7 +300,8 @@ func TestExitOnFailure(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			status := fmt.Sprintf(`{"type":"status_ok","failed":%v}`, test.failed)
 			m := newLoneMember(func(c *config) {
-				c.node, c.supervision.exitOnFailure = scripted(status, ""), test.flag
+				c.useStub(scripted(status, ""))
+				c.supervision.exitOnFailure = test.flag
 			})
 			ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 			defer cancel()

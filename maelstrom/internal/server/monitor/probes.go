@@ -9,8 +9,6 @@ import (
 	"net/http"
 	"time"
 
-	official "github.com/jepsen-io/maelstrom/demo/go"
-
 	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/server/httpapi"
 )
@@ -184,9 +182,6 @@ func (p Probes) checkCondition(ctx context.Context) error {
 
 func (p Probes) checkRead(ctx context.Context) error {
 	reply := p.Call(ctx, []byte(`{"type":"`+backend.TypeBarrier+`"}`))
-	if reply.Code == official.NotSupported { // a transport.Own that serves only lin-kv's requests
-		reply = p.Call(ctx, []byte(`{"type":"read","key":"ready"}`))
-	}
 	if !reply.IsServed() {
 		return p.explainFailedRead(ctx, reply)
 	}
@@ -204,9 +199,6 @@ func (p Probes) explainFailedRead(ctx context.Context, reply backend.Reply) erro
 // checkStatus fails unless the node's status shows that the cluster can count on it.
 func (p Probes) checkStatus(ctx context.Context) error {
 	reply := p.requestStatus(ctx)
-	if reply.Code == official.NotSupported { // a transport.Own without a membership
-		return nil
-	}
 	if reply.IsError() {
 		return errors.New("the node does not report its status: " + reply.Text)
 	}

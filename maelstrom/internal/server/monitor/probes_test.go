@@ -48,23 +48,20 @@ func TestOnlyMembersAreReady(t *testing.T) {
 
 // A node that serves reads may still be no member, and only its status tells.
 func TestNotReadyWithoutStatus(t *testing.T) {
-	for _, test := range []struct {
-		status backend.Reply
-		ready  bool
-	}{
-		{backend.NoReply, false},
-		{backend.Reply{Type: "error", Code: official.TemporarilyUnavailable}, false},
-		{backend.OK("status", []byte(`{"configuration":7}`)), false},
-		{backend.Reply{Type: "error", Code: official.NotSupported}, true},
+	for _, status := range []backend.Reply{
+		backend.NoReply,
+		{Type: "error", Code: official.TemporarilyUnavailable},
+		{Type: "error", Code: official.NotSupported},
+		backend.OK("status", []byte(`{"configuration":7}`)),
 	} {
 		got := get("/readyz", func(isStatus bool) backend.Reply {
 			if isStatus {
-				return test.status
+				return status
 			}
 			return backend.OK(backend.TypeBarrier, nil)
 		})
-		if (got.Code == http.StatusOK) != test.ready {
-			t.Errorf("%+v: %d %s", test, got.Code, got.Body)
+		if got.Code == http.StatusOK {
+			t.Errorf("%+v: %d %s", status, got.Code, got.Body)
 		}
 	}
 }
