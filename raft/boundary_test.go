@@ -14,8 +14,6 @@ import (
 	"maelraft/internal/typecheck"
 )
 
-// These tests read the source.
-
 // extensionOf returns the extension to which a file belongs: snapshots_send.go to "snapshots".
 func extensionOf(file string) string {
 	name, _, _ := strings.Cut(strings.TrimSuffix(file, ".go"), "_")

@@ -29,8 +29,9 @@ type rollback struct {
 
 func (b *rollback) restore(saved Saved) { b.wasEmpty = saved.Term == 0 }
 
-// setNonce moves the tickets of a node that has had no input yet to another place.
-func (n *Node) setNonce(nonce uint64) {
+// SetNonce moves the tickets of a node that has had no input yet to another place in their range.
+// With a new nonce at each start, a node does not repeat the tickets of a run that it has forgotten.
+func (n *Node) SetNonce(nonce uint64) {
 	n.mu.Lock()
 	defer n.unlock()
 	n.r.rollback.nonce = nonce

@@ -116,7 +116,7 @@ func TestNonceMovesTheTickets(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		n.setNonce(nonce)
+		n.SetNonce(nonce)
 		return n.Propose(0, nil, time.Second)
 	}
 	if firstTicket(1) == firstTicket(2) {

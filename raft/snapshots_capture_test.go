@@ -97,7 +97,7 @@ func TestCaptureBecomesOverdue(t *testing.T) {
 		if c.isRequested {
 			s.node.RequestSnapshot()
 		}
-		if _, got := s.node.overdueLog(); b.Capture == nil || len(got) != c.want {
+		if _, got := s.node.OverdueLog(); b.Capture == nil || len(got) != c.want {
 			t.Errorf("%s: %d entries are overdue for %+v", what, len(got), b.Capture)
 		}
 	}
@@ -108,7 +108,7 @@ func TestOvertakenCaptureIsNotOverdue(t *testing.T) {
 	s, _ := newCapturingNode(t)
 	s.stepIn(1, "n1", snapshotAt(9, 1))
 	for _, when := range []string{"before", "after"} {
-		if _, got := s.node.overdueLog(); len(got) > 0 {
+		if _, got := s.node.OverdueLog(); len(got) > 0 {
 			t.Errorf("%s the leader's snapshot is durable, %+v are overdue", when, got)
 		}
 		s.take()

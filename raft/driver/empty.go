@@ -5,13 +5,10 @@ import (
 	"time"
 
 	"maelraft/raft"
-	"maelraft/raft/internal/private"
 )
 
 // A service's snapshot of zero bytes waits until it is overdue, and is then tried: see
 // capture.EmptyCheck. This file tells the check when that is, and repairs what a failed try leaves.
-
-var overdueLog = private.OverdueLog.(func(*raft.Node) (raft.Snapshot, []raft.Entry))
 
 // takeSnapshot takes a snapshot of the current state. An error means that the state is lost.
 func (r *Replica[C, R]) takeSnapshot(at raft.Snapshot, now func() time.Duration) error {
@@ -20,7 +17,7 @@ func (r *Replica[C, R]) takeSnapshot(at raft.Snapshot, now func() time.Duration)
 		r.capture(at, now)
 		return nil
 	}
-	newest, entries := overdueLog(r.Node)
+	newest, entries := r.Node.OverdueLog()
 	mayBeDamaged := empty.ForSnapshot(len(entries) > 0, func() { r.capture(at, now) })
 	// Without a snapshot, only a new machine could start over, and it may share the old state. The
 	// node then goes on: a failed Restore should change nothing, and other bytes after a successful
