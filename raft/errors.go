@@ -24,16 +24,14 @@ type Refusal string
 
 // The refusals. Their values are stored in the log and must never change. Error explains them.
 const (
-	ErrNoVoter      Refusal = "the target is no voter that could lead"
-	ErrUnreachable  Refusal = "no such node answers and has the log"
-	ErrMember       Refusal = "the node has a vote, or the state, already"
-	ErrNoMember     Refusal = "the node is no member"
-	ErrWitness      Refusal = "the node has been a witness, and has no state to go on from"
-	ErrBehind       Refusal = "a new voter is silent or behind, or too few of all would keep up; new nodes stay as learners"
-	ErrChanging     Refusal = "another change is under way"
-	ErrTooFewVoters Refusal = "too few voters would have the state (of three or more, one may be a witness), or there would be too many members"
-	// ErrTooManyMembers also matches ErrTooFewVoters in errors.Is, which is the refusal that
-	// earlier releases return for this cause.
+	ErrNoVoter        Refusal = "the target is no voter that could lead"
+	ErrUnreachable    Refusal = "no such node answers and has the log"
+	ErrMember         Refusal = "the node has a vote, or the state, already"
+	ErrNoMember       Refusal = "the node is no member"
+	ErrWitness        Refusal = "the node has been a witness, and has no state to go on from"
+	ErrBehind         Refusal = "a new voter is silent or behind, or too few of all would keep up; new nodes stay as learners"
+	ErrChanging       Refusal = "another change is under way"
+	ErrTooFewVoters   Refusal = "too few voters would have the state (of three or more, one may be a witness), or there would be too many members"
 	ErrTooManyMembers Refusal = "too many members"
 	// ErrNameTaken means that another incarnation of the node must be removed first.
 	ErrNameTaken Refusal = "another member has that name"
@@ -69,9 +67,4 @@ func (r Refusal) Error() string {
 		return "raft: change rejected: another change is in progress"
 	}
 	return "raft: change rejected: " + string(r)
-}
-
-// Is lets errors.Is match ErrTooManyMembers with ErrTooFewVoters.
-func (r Refusal) Is(target error) bool {
-	return r == ErrTooManyMembers && target == ErrTooFewVoters
 }

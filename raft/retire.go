@@ -11,7 +11,7 @@ import (
 // changes the target of a transfer in progress. The node still votes and replicates.
 //
 // This gains an election timeout when a leader and a follower stop together. It is safe because no
-// rule of Raft obliges a node to campaign. Earlier releases ignore the flag.
+// rule of Raft obliges a node to campaign.
 
 type retirement struct {
 	isRetiring bool
@@ -35,8 +35,8 @@ func (n *Node) retire(now, deadline time.Duration) Ticket {
 	return n.Change(now, Change{Kind: Lead, Instead: id}, deadline)
 }
 
-// announceRetirement sends the flag to the leader at once. It uses a denied pre-vote, which every
-// release accepts and ignores.
+// announceRetirement sends the flag to the leader at once. It uses a denied pre-vote, which the
+// leader otherwise ignores.
 func (r *replica) announceRetirement() {
 	if f := r.Following(); f != nil && f.Leader != "" {
 		r.Send(f.Leader, PreVoteReply{})

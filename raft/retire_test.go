@@ -46,7 +46,7 @@ func TestRetiringNodeRefusesTimeoutNow(t *testing.T) {
 	c.want("a transfer to n2 after its restart", nil, c.change("n3", time.Second, Lead, "n2"))
 }
 
-// A node of an earlier release does not announce its shutdown, but its connection ends.
+// A node that is killed does not announce its shutdown, but its connection ends.
 func TestTransferToANodeThatHasExited(t *testing.T) {
 	c := newCluster(t, 5, 5, Settings{})
 	c.run(time.Second)

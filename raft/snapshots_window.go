@@ -7,7 +7,7 @@ import "time"
 // needs a large one. On a thin link, however, a large window would delay all other messages.
 
 const (
-	// minChunks is the smallest window. Followers up to release 6 buffer no more.
+	// minChunks is the smallest window.
 	minChunks = 32
 	// maxChunks is the largest window, as far as that is within maxWindowBytes.
 	maxChunks      = 256

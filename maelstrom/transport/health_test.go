@@ -20,7 +20,7 @@ const (
 	tableHead = "ENDPOINT ID VERSION DB SIZE IS LEADER IS LEARNER RAFT TERM RAFT INDEX " +
 		"RAFT APPLIED INDEX MEMBERSHIP STATE SIZE ERRORS\n"
 	followerStatus = `{"type":"status_ok","role":"follower","has_leader":true,"leader":"n1","term":3,` +
-		`"last":12,"applied":11,"data_bytes":1234567,"state_bytes":999999,"state_limit_bytes":5000000,` +
+		`"last":12,"executed":11,"data_bytes":1234567,"state_bytes":999999,"state_limit_bytes":5000000,` +
 		`"configuration":{"voters":["n1","n3"],"learners":["n2"]}}`
 )
 
@@ -85,8 +85,8 @@ func TestProblems(t *testing.T) {
 		{&Remote{Status: Status{Up: true}}, "does not answer"},
 		{&Remote{Status: Status{Up: true, Program: "toy"}}, ""},
 		{
-			&Remote{Status: Status{Up: true, Own: []byte(`{"failed":true,"has_leader":false}`)}},
-			"the node has failed: its log says why",
+			&Remote{Status: Status{Up: true, Own: []byte(`{"failed":true,"failure":"a panic"}`)}},
+			"the node has failed: a panic",
 		},
 		{&Remote{Status: Status{Up: true, Own: []byte(`{"full":true}`)}}, "its disk is full"},
 		{&Remote{Status: Status{Up: true, Own: []byte(`{"has_leader":false}`), Links: map[string]linkStatus{"n3": {}, "n2": {}}}}, "no leader; receives nothing from n2; receives nothing from n3"},

@@ -9,7 +9,7 @@ import (
 	"maelraft/maelstrom/internal/backend"
 )
 
-// This file warns of flags that have no effect. Earlier releases accept them, so they are no error.
+// This file warns of flags that have no effect.
 
 // defaultPort is the default of --port.
 const defaultPort = 4000

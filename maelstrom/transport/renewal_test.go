@@ -169,7 +169,7 @@ func TestOnlyMemberNeedsNoClientCertificate(t *testing.T) {
 	inRaftCluster(t, "n1", secure, func(c *raftCluster) {
 		reissue(t, dir, "n1", onlyForServers)
 		c.awaitLog(c.processes["n1"], "certificates reloaded")
-		if problem := *c.processes["n1"].restartError(); problem != "" {
+		if problem := c.processes["n1"].restartError(); problem != "" {
 			c.Error(problem)
 		}
 	})

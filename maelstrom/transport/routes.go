@@ -44,8 +44,8 @@ type Status struct {
 	// ReloadError says why the node does not use the certificates in its files.
 	ReloadError string `json:"reload_error,omitempty"`
 	// RestartError says why the node may not return from a restart with those files, and is empty
-	// if it would. It is nil without TLS.
-	RestartError *string `json:"restart_error,omitempty"`
+	// if it would.
+	RestartError string `json:"restart_error"`
 }
 
 type linkStatus mesh.LinkStatus

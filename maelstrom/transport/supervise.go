@@ -65,19 +65,18 @@ func (m *member) checkCertificate() error {
 }
 
 // restartError returns Status.RestartError.
-func (m *member) restartError() *string {
+func (m *member) restartError() string {
 	if m.restartCheck == nil {
-		return nil
+		return ""
 	}
-	var text string
 	switch isKnown, err := m.restartCheck.Fresh(restartCheckWait); {
 	case !isKnown:
-		text = sockets.ErrRestartUnknown.Error() +
+		return sockets.ErrRestartUnknown.Error() +
 			": the check of its certificate files is in progress; run status again"
 	case err != nil:
-		text = err.Error()
+		return err.Error()
 	}
-	return &text
+	return ""
 }
 
 // registerExpiry adds the metrics of the certificates, if there are any.

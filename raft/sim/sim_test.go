@@ -172,7 +172,7 @@ func TestDrawFrom(t *testing.T) {
 	}
 }
 
-// The hash is that of release 9.
+// A user's test with a fixed seed must see the faults that it saw in release 11.
 func TestReleasedSeedsKeepTheirFaults(t *testing.T) {
 	h := crc32.NewIEEE()
 	for seed := range uint64(100) {

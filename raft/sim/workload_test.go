@@ -27,7 +27,7 @@ type workload struct {
 	swarm sim.Swarm
 	rng   *rand.Rand
 	// unusual draws large commands and distant deadlines. It is nil without sim.OperationalFaults,
-	// so that a seed with the other faults alone has the same clients as in every release.
+	// so that a seed with the other faults alone has the same clients as in release 11.
 	unusual *rand.Rand
 	history []porcupine.Operation
 	stopped bool

@@ -76,8 +76,7 @@ func sampleMessages() (messages []raft.Message) {
 	return messages
 }
 
-// The encoder of release 2 wrote the golden file. Do not regenerate it: nodes of different
-// releases exchange these bytes.
+// Do not regenerate the golden file: nodes of release 11 send and expect these bytes.
 func TestBodiesMatchRelease(t *testing.T) {
 	golden, err := os.ReadFile("testdata/87d5c25.jsonl")
 	lines, messages := bytes.Split(bytes.TrimSpace(golden), []byte("\n")), sampleMessages()

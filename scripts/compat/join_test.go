@@ -22,7 +22,7 @@ func testJoins(t *testing.T, old, current string) {
 }
 
 func testJoin(t rig.Test, leaderProgram, joinerProgram string) {
-	// At this distance the window of a transfer grows beyond what release 6 buffers.
+	// At this distance the window of a transfer grows to its largest size.
 	const roundTrip = 60 * time.Millisecond
 	flags := []string{"--snapshot-entries", "1"}
 	config := rig.Config{Program: leaderProgram, DataDir: "data", NodeFlags: flags}

@@ -139,7 +139,7 @@ type Configuration struct {
 	Outgoing  []string `json:"outgoing,omitempty"`
 	Learners  []string `json:"learners,omitempty"`
 	Witnesses []string `json:"witnesses,omitempty"` // only those that vote now
-	// Members is sorted by name. It is absent without Cluster.MembersChanged, and in release 2.
+	// Members is sorted by name. It is absent without Cluster.MembersChanged.
 	Members []Member `json:"members,omitempty"`
 }
 
@@ -175,8 +175,7 @@ func (c Configuration) roleOf(name string) Role {
 // reply has a Configuration. docs/cluster/reference/protocol.md lists the errors: after 11, 13, 14
 // and 30, and after 22 from promote, a later attempt may succeed.
 //
-// IDs and addresses need Cluster.MembersChanged. The node does not know which release its peers
-// run, so the front end must reject a request with an address while a member would drop it.
+// IDs and addresses need Cluster.MembersChanged.
 const (
 	// TypeConfiguration asks for the latest configuration that a member knows.
 	TypeConfiguration = "configuration"

@@ -1,7 +1,5 @@
 package backend
 
-import "cmp"
-
 // ReplaceAdvice is the way back for a member whose data cannot be used. Only a majority can remove
 // a member, and without one any directory may have the last copy of some writes.
 const ReplaceAdvice = "replace the node if the other members are a majority: run 'maelraft " +
@@ -23,13 +21,12 @@ func Advice(cannotJoin bool) string {
 	return ReplaceAdvice
 }
 
-// DescribeFailure says why a node has failed and what to do, or returns "" if it has not. An
-// earlier release names no remedy, and none is guessed for it.
+// DescribeFailure says why a node has failed and what to do, or returns "" if it has not.
 func (s Status) DescribeFailure() string {
-	if !s.Failed && s.Failure == "" {
+	if !s.Failed {
 		return ""
 	}
-	text := "the node has failed: " + cmp.Or(s.Failure, "its log says why")
+	text := "the node has failed: " + s.Failure
 	if s.Disk != nil && s.Disk.Trouble == DiskFailed {
 		text = s.Disk.String()
 	}

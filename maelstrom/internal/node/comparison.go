@@ -88,7 +88,7 @@ func (h *hashRequests) Ask(
 	context.AfterFunc(ctx, func() { h.take(key) })
 	attempt := proxyMessage{
 		Type: typeProxy, Number: key.number, Client: h.node.cfg.ID,
-		Body: json.RawMessage(`{"type":"read","msg_id":0}`), // a type that all releases forward
+		Body: json.RawMessage(`{"type":"read","msg_id":0}`), // as release 11 sends it
 	}
 	if !h.node.sendJSON(id, hashRequest{attempt, r}) {
 		h.take(key)(compare.Answer{Error: "no link from the leader"})

@@ -30,7 +30,7 @@ func TestHungApplyIsNamedAndDoesNotPreventTheStop(t *testing.T) {
 			submit(n, "c1", 1, fmt.Sprintf(`{"type":"add","N":%d}`, test.takes))
 			time.Sleep(time.Duration(test.closeAfter) * time.Second)
 			s := statusOf(n)
-			if strings.HasPrefix(s.Hung, call) != (test.closeAfter > 0) || *s.Executed != 1 {
+			if strings.HasPrefix(s.Hung, call) != (test.closeAfter > 0) || s.Executed != 1 {
 				t.Errorf("%+v: the status is %+v", test, s)
 			}
 			began := time.Now()

@@ -17,7 +17,7 @@ const (
 	// unencodable begins the stored form of a result that cannot be marshaled.
 	unencodable = `{"maelraft: unencodable result":`
 	// altered begins the stored form of a result that its JSON would alter. The size of that JSON
-	// and the cause follow. Release 3 takes it for an unencodable result.
+	// and the cause follow.
 	altered = unencodable + "["
 	// skipped is stored for a command of --skip-entries at which the service has panicked.
 	skipped storedResult = unencodable + `"the command was skipped"}`
@@ -130,8 +130,8 @@ func (s storedResult) alteration() (size int, cause string, ok bool) {
 	return size, text, ok
 }
 
-// Size implements session.Sizer. An altered result counts as its JSON, which release 3
-// stores, so that both versions evict the same results.
+// Size implements session.Sizer. An altered result counts as its JSON, which release 3 stored, so
+// that its log evicts the same results when it is replayed.
 func (s storedResult) Size() int {
 	if size, _, isAltered := s.alteration(); isAltered {
 		return size

@@ -24,13 +24,10 @@ func TestEncodingIsStable(t *testing.T) {
 	for text, wantState := range map[string]State{
 		sampleFile: Checked, `{"id":"abc","place":2}`: Unchecked,
 	} {
-		var got, byRelease sample
+		var got sample
 		state, err := Decode([]byte(text), &got)
 		if state != wantState || got != want || err != nil {
 			t.Errorf("%s: got %v, %v, %v", text, got, state, err)
-		}
-		if err := json.Unmarshal([]byte(text), &byRelease); byRelease != want {
-			t.Errorf("%s: an earlier release reads %v, %v", text, byRelease, err)
 		}
 	}
 }

@@ -101,7 +101,7 @@ func TestOnlySetLimitHasBrackets(t *testing.T) {
 	}
 }
 
-// Nodes of different releases must read each command alike, so the shortcut may change no result.
+// Every release must read a stored command alike, so the shortcut may change no result.
 func FuzzDecodeUsual(f *testing.F) {
 	const write = `{"client":"c1-a","id":10,"seen":0,"op":"write","key":"k,}","value":7}`
 	const cas = `{"client":"c1","id":1,"seen":4,"op":"cas","key":1,"from":null,"to":-1.50}`

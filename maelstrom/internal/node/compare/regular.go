@@ -135,7 +135,7 @@ func isDue(last *backend.Comparison, poll round) bool {
 	}
 	return poll.has(func(a memberAnswer) bool {
 		if a.Error != "" {
-			return a.Late // release 5, whose restarts do not show
+			return false
 		}
 		hasHash := func(m backend.Compared) bool { return m.ID == a.ID && m.Hash != "" }
 		return !slices.ContainsFunc(last.Members, hasHash)
@@ -154,7 +154,7 @@ func (c *Comparer) obstacle(poll round) string {
 			return slowReason(a.Blocked)
 		}
 	}
-	canHash := func(a memberAnswer) bool { return a.ID != c.self && (a.Error == "" || a.Late) }
+	canHash := func(a memberAnswer) bool { return a.ID != c.self && a.Error == "" }
 	if !poll.has(canHash) {
 		return "the other members are unreachable"
 	}

@@ -28,7 +28,7 @@ var errMalformed = errors.New("the frame is malformed")
 // if the message has no frame, and must be sent as JSON.
 func Append(to []byte, m raft.Message) (frame []byte, typ string) {
 	if m.Retiring || m.LostQuorum {
-		return to, "" // frames have no such fields; in JSON, earlier releases ignore them
+		return to, "" // frames have no such fields
 	}
 	c := coder{bytes: to}
 	switch body := m.Body.(type) {

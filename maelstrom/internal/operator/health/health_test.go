@@ -34,7 +34,7 @@ func cluster(members ...string) network {
 			Hears: map[string]bool{}, Addresses: map[string]string{},
 			Status: &backend.Status{
 				ID: m.ID, Role: "follower", Leader: c.Members[0].Name, HasLeader: true,
-				Term: 2, LastTerm: 2, Last: 9, Applied: 8, Configuration: c,
+				Term: 2, LastTerm: 2, Last: 9, Executed: 8, ComparedRun: 1, Configuration: c,
 			},
 		}
 		for _, peer := range c.Members {
@@ -72,12 +72,6 @@ func (n network) stale(earlier network, id, at string) network {
 	o.Address, o.Status.Role, o.Status.HasLeader, o.Status.Last = at+":1", "follower", false, 3
 	n[o.Address] = o
 	return n
-}
-
-// old makes a node report what release 2 does.
-func old(o *Observation) {
-	o.Addresses, o.Identities, o.Status.ID = nil, nil, ""
-	o.Status.Configuration = &backend.Configuration{Voters: o.Status.Configuration.Voters}
 }
 
 func (n network) survey(ids ...string) Report {
@@ -182,21 +176,6 @@ func TestFindsMembers(t *testing.T) {
 				o.Addresses["n4"] = "n4:1"
 			}), "n1", true, "n1 none (not a member), n4 voter, 1/1+0",
 		},
-		{"an old member", three().with("n3", old), "n1", true, "n1 voter, n2 voter, n3 voter, 3/3+1"},
-		{
-			"from an old member", three().with("n1", old), "n1", true,
-			"n1 voter, n2 voter (its address is unknown, but it reaches n1), " +
-				"n3 voter (its address is unknown, but it reaches n1), 1/3+0",
-		},
-		{
-			"from an old member, with a dead one", cluster("n1", "n2").kill("n2").with("n1", old), "n1",
-			false, "n1 voter receives nothing from n2, n2 voter its address is unknown, 1/2+0",
-		},
-		{
-			"from an old node that has been removed", cluster("n3").with("n3", old).with("n3", func(o *Observation) {
-				o.Status.Configuration.Voters, o.Status.HasLeader, o.Hears["n1"] = []string{"n1"}, false, true
-			}), "n3", false, "n3 none (not a member), n1 voter its address is unknown, 0/1+0",
-		},
 		{"programs", programs, "n1", true, "n1 unknown, n2 unknown, n3 unknown"},
 	})
 }
@@ -235,7 +214,7 @@ func TestStrangerIsNoMember(t *testing.T) {
 	const missing = "n1 voter receives nothing from n2, n2 voter "
 	check(t, []surveyCase{
 		{
-			"another cluster", stranger("d").with("n2", old), "n1", false,
+			"another cluster", stranger("d").with("n2", func(o *Observation) { o.Identities = nil }), "n1", false,
 			missing + "n2 of another cluster (d) answers at its address, 1/2+0",
 		},
 		{
@@ -268,10 +247,14 @@ func TestShapeOfJSON(t *testing.T) {
 
 func TestSummary(t *testing.T) {
 	five := func() network { return cluster("n1", "n2", "n3", "n4", "n5") }
+	hidden := func(address string) *Observation {
+		return &Observation{Address: address, Err: "no answer"}
+	}
 	got := []string{
 		five().survey("n1").Summary(), five().kill("n4", "n5").survey("n1").Summary(),
 		five().kill("n3", "n4", "n5").survey("n1").Summary(),
-		three().with("n1", old).survey("n1").Summary(),
+		network{"n1:1": three()["n1:1"], "n2:1": hidden("n2:1"), "n3:1": hidden("n3:1")}.
+			survey("n1").Summary(),
 	}
 	if want := []string{
 		"Healthy. Voters available: 5 of 5. The cluster can lose 2.",

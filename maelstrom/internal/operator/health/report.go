@@ -112,10 +112,7 @@ func newNode(o *Observation, membership backend.Role) Node {
 		Reachable: o.Err == "", Problems: []string{}, Notes: []string{}, source: o,
 	}
 	if s := o.Status; s != nil {
-		n.Raft = &Raft{s.Role, s.Term, s.Last, s.Applied, s.DataBytes, s.StateBytes, s.StateLimit}
-		if s.Executed != nil {
-			n.Raft.Applied = *s.Executed
-		}
+		n.Raft = &Raft{s.Role, s.Term, s.Last, s.Executed, s.DataBytes, s.StateBytes, s.StateLimit}
 		n.Disk = s.Disk
 	}
 	return n
@@ -173,7 +170,7 @@ func (n *Node) judgeCertificates() {
 	const keeps = "keeps its old certificates"
 	o := n.source
 	if o.failsRestart() {
-		n.Problems = append(n.Problems, *o.RestartError)
+		n.Problems = append(n.Problems, o.RestartError)
 	}
 	switch {
 	case o.ReloadError == "":
@@ -211,8 +208,8 @@ func (n *Node) judgeLink(peer string, diskHangs bool) {
 }
 
 // judgeMissing judges a member that has not responded, and so is never available. If its peers
-// hear it, then perhaps only this command cannot reach it: an old release does not tell addresses,
-// or a firewall is in between. But a node that shuts down is also heard, and refuses connections.
+// hear it, then perhaps only this command cannot reach it, as behind a firewall. But a node that
+// shuts down is also heard, and refuses connections.
 func (s *survey) judgeMissing(m backend.Member) Node {
 	n := newNode(&Observation{}, m.Role)
 	n.Name, n.ID, n.Address, n.Reachable = m.Name, m.ID, cmp.Or(s.addressesOf(m)...), false

@@ -103,7 +103,10 @@ func TestPossibleDifferenceQualifiesTheVerdict(t *testing.T) {
 }
 
 func TestRemedyIsShownOnce(t *testing.T) {
-	fail := func(o *Observation) { o.Status.Failure, o.Status.Remedy = "why", "Do this" }
+	fail := func(o *Observation) {
+		o.Status.Failed = true
+		o.Status.Failure, o.Status.Remedy = "why", "Do this"
+	}
 	r := three().with("n1", fail).with("n3", fail).survey("n1")
 	var table strings.Builder
 	_ = r.WriteTable(&table)
@@ -115,12 +118,12 @@ func TestRemedyIsShownOnce(t *testing.T) {
 
 func TestVerdictOfARestartedMemberIsDropped(t *testing.T) {
 	for _, c := range []struct {
-		then, now uint64 // a leader of release 5 records no run
+		then, now uint64 // then is 0 if the member has not answered
 		holds     bool
 	}{{4, 4, true}, {4, 0, false}, {4, 5, false}, {0, 0, false}, {0, 5, true}} {
 		nodes := three().with("n1", compared(0, backend.Same, "n1,same,a n2,same,a n3,same,a"))
 		nodes["n1:1"].Status.Comparison.Members[2].Run = c.then
-		nodes["n3:1"].Status.ComparedRun = &c.now
+		nodes["n3:1"].Status.ComparedRun = c.now
 		r := nodes.survey("n1")
 		got := strings.Join(r.StateSummary(), "\n")
 		isDropped := strings.Contains(got, "Not compared: n3 (restarted since).\nstatus --compare")
@@ -143,9 +146,8 @@ func TestDeclinedComparisonHidesNoDifference(t *testing.T) {
 }
 
 func TestHungServiceIsNoLostQuorum(t *testing.T) {
-	executed := uint64(6)
 	hang := func(o *Observation) {
-		o.Status.Hung, o.Status.Remedy, o.Status.Executed = "Apply of entry 7", "Do this", &executed
+		o.Status.Hung, o.Status.Remedy, o.Status.Executed = "Apply of entry 7", "Do this", 6
 	}
 	r := three().with("n1", hang).with("n2", hang).survey("n1")
 	if n := r.Nodes[0]; r.Summary() != "Unhealthy. The service hangs at n1, n2." ||

@@ -42,8 +42,8 @@ type Observation struct {
 
 	ReloadError string // why the node keeps its old certificates
 	// RestartError says why its certificate files may keep the node from returning after a
-	// restart, or is empty. It is nil without TLS.
-	RestartError *string
+	// restart, or is empty.
+	RestartError string
 }
 
 // id returns the node's ID in Raft.
@@ -58,7 +58,7 @@ func (o *Observation) leads() bool { return o.Status != nil && o.Status.Role == 
 
 func (o *Observation) hasLeader() bool { return o.Status != nil && o.Status.HasLeader }
 
-func (o *Observation) failsRestart() bool { return o.RestartError != nil && *o.RestartError != "" }
+func (o *Observation) failsRestart() bool { return o.RestartError != "" }
 
 // diskHangs is false for nil, which stands for a node that has not responded.
 func (o *Observation) diskHangs() bool {
@@ -75,7 +75,7 @@ func (o *Observation) members() []backend.Member {
 	return o.Status.Configuration.AllMembers()
 }
 
-// knowsIdentities is false for an old release, and for a node that may not have met its peers.
+// knowsIdentities is false for a program, and for a node that may not have met its peers.
 func (o *Observation) knowsIdentities() bool { return o.Up && len(o.Identities) > 0 }
 
 // isRelated reports whether two nodes belong, or once belonged, to one cluster. Many clusters have

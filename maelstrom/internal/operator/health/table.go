@@ -185,5 +185,5 @@ func shortVersion(version string) string {
 // isRestartUnknown reports whether a node's certificate files may yet turn out to be correct.
 func (n Node) isRestartUnknown() bool {
 	return n.failsRestart() &&
-		strings.HasPrefix(*n.source.RestartError, sockets.ErrRestartUnknown.Error())
+		strings.HasPrefix(n.source.RestartError, sockets.ErrRestartUnknown.Error())
 }

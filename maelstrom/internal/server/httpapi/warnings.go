@@ -11,7 +11,7 @@ import (
 )
 
 // A client may believe that a condition or a parameter protects its request, although the node
-// ignores it. Clients of earlier releases send such requests, so they are served, with a warning.
+// ignores it. Such requests are served, with a warning.
 // It is added when the reply is encoded, and so describes this attempt and is never replicated.
 
 const (

@@ -105,7 +105,7 @@ func TestOrdinaryRequestAllocatesNothingForWarnings(t *testing.T) {
 	}
 }
 
-// FuzzQuery compares the client's name with that of package url, which earlier releases used.
+// FuzzQuery compares the client's name with that of package url.
 func FuzzQuery(f *testing.F) {
 	for _, seed := range []string{
 		"client=a", "client=&client=a", "client=%zz&client=a+b", "x;client=a", "client=a;&client=b",

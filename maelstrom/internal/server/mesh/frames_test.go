@@ -13,8 +13,7 @@ import (
 	"time"
 )
 
-// A peer gets frames only on a connection on which it has offered to take them. Release 2
-// never does, and may be back after any reconnection.
+// A peer gets frames only on a connection on which it has offered to take them.
 func TestSendsFramesOnlyWhereOffered(t *testing.T) {
 	response, _ := transcript(t, "receiver.txt")
 	cfg := newReleasedNode(t, "n2")

@@ -32,6 +32,7 @@ const (
 )
 
 // addressesCapability says that a node stores the addresses of members, and follows them.
+// Release 11 refuses every join while a member does not say so.
 const addressesCapability = "addresses"
 
 // hello is what a node says about itself in a handshake.
@@ -198,10 +199,10 @@ type detailedRefusal struct {
 // checkPeer returns an error if a link must not begin or continue. Its result can change while the
 // link is up.
 func (m *Mesh) checkPeer(peer *hello) error {
-	// Release 2 would drop addresses, and skip set_limit.
+	// Such a peer would store another membership, and skip set_limit.
 	if m.cfg.Dynamic && !peer.keepsAddresses {
-		return fmt.Errorf("%s runs release 2 or a program of --bin, which %s cannot work with",
-			peer.name, m.cfg.Name)
+		return fmt.Errorf("%s cannot work with %s, which runs a program of --bin or a release "+
+			"before 11 (docs/upgrading.md)", m.cfg.Name, peer.name)
 	}
 	return cmp.Or(m.checkFork(peer), m.checkIncarnation(peer))
 }

@@ -8,7 +8,7 @@ import (
 	"maelraft/maelstrom/internal/backend"
 )
 
-func TestRelease2IsRefused(t *testing.T) {
+func TestPeerThatDropsAddressesIsRefused(t *testing.T) {
 	cfg := newReleasedNode(t, "n1")
 	cfg.Dynamic = true
 	if err := New(cfg).checkPeer(plain("n2")); err == nil {

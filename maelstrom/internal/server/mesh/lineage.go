@@ -19,7 +19,7 @@ import (
 // another fork, whatever their runs are (move.go).
 
 const (
-	// lineageFile is separate from identityFile, from which an older release would drop its fields.
+	// lineageFile records the runs of the directory, and its fork.
 	lineageFile = "lineage.json"
 	// moveFile exists from a start at a new address until the peers have recorded that move.
 	moveFile = "move.json"

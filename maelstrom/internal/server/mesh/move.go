@@ -235,8 +235,7 @@ func (m *Mesh) recordAcceptance(peer *hello) {
 		return
 	}
 	if peer.run == "" {
-		m.cfg.Log.Warn("a peer runs a release that cannot record this move, and would "+
-			"accept the old directory of this node", "peer", peer.name)
+		return // without a Lineage, the peer would still accept this node's old directory
 	}
 	m.move.mu.Lock()
 	if m.checkFork(peer) != nil { // reconsiderFork has come in between

@@ -181,9 +181,6 @@ func (l *link) connect(ctx context.Context, address string) error {
 	if err != nil {
 		return err
 	}
-	if peer.run == "" { // an earlier release, which knows no forks
-		l.mesh.reconsiderFork(l.peer, address, "")
-	}
 	if err := l.setUp(&sender{address: address, to: peer, close: cancel}); err != nil {
 		return err
 	}

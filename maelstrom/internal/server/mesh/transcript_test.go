@@ -24,8 +24,8 @@ import (
 	"maelraft/maelstrom/internal/base/sockets"
 )
 
-// A cluster is upgraded node by node, so links must speak exactly what release 2 speaks. This
-// directory has both directions of a connection from n2 to n1 between two new nodes of it, with
+// A cluster is upgraded node by node, so the bytes of a link must not change. This directory has
+// both directions of a connection from n2 to n1, two new nodes with fixed peers, with
 // "\n" for the "\r\n" of HTTP, and their identity files afterward.
 const release = "testdata/87d5c25"
 
