@@ -1,8 +1,8 @@
 // Package maelstrom runs a replicated service as a Maelstrom node or as a durable cluster.
 //
 // [Main] is a whole program for a service.Service of your own. [RunNode] and [RunServer] are the
-// same without the command line. [Serve], [ServeUntil], [RunBuiltinServer] and [Options.Run] run
-// one of the built-in services, by default lin-kv.
+// same without the command line. [ServeUntil], [RunBuiltinServer] and [Options.Run] run one of
+// the built-in services, by default lin-kv.
 //
 // This package has options, wiring, and in cmd_*.go the operator's commands.
 // docs/develop/architecture.md follows a request through the packages below it, and

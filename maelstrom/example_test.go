@@ -2,6 +2,7 @@ package maelstrom_test
 
 import (
 	"bufio"
+	"context"
 	"fmt"
 	"io"
 
@@ -13,7 +14,9 @@ func Example() {
 	stdin, toNode := io.Pipe()
 	fromNode, stdout := io.Pipe()
 	ended := make(chan error)
-	go func() { ended <- maelstrom.Serve(stdin, stdout, io.Discard, maelstrom.Options{}) }()
+	go func() {
+		ended <- maelstrom.ServeUntil(context.Background(), stdin, stdout, io.Discard, maelstrom.Options{})
+	}()
 
 	replies := bufio.NewScanner(fromNode)
 	for _, body := range []string{

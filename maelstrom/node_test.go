@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"bytes"
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -36,7 +37,7 @@ func startPiped(id string, log io.Writer, o Options) *pipedNode {
 	fromNode, stdout := io.Pipe()
 	n := &pipedNode{id, toNode, bufio.NewScanner(fromNode), make(chan error, 1)}
 	go func() {
-		n.ended <- Serve(stdin, stdout, log, o)
+		n.ended <- ServeUntil(context.Background(), stdin, stdout, log, o)
 		_ = stdout.Close()
 		_ = stdin.Close()
 	}()
@@ -92,11 +93,11 @@ const initOne = `{"type":"init","node_id":"n1","node_ids":["n1"],"msg_id":1}`
 
 func TestReadErrorEndsServe(t *testing.T) {
 	broken := errors.New("broken")
-	err := Serve(iotest.ErrReader(broken), io.Discard, io.Discard, Options{})
+	err := ServeUntil(t.Context(), iotest.ErrReader(broken), io.Discard, io.Discard, Options{})
 	if !errors.Is(err, broken) {
 		t.Errorf("got %v", err)
 	}
-	if err := Serve(nil, nil, nil, Options{Heartbeat: -1}); err == nil {
+	if err := ServeUntil(t.Context(), nil, nil, nil, Options{Heartbeat: -1}); err == nil {
 		t.Error("invalid options were accepted")
 	}
 }
@@ -108,7 +109,7 @@ func TestSingleNodeFinishesAtEndOfInput(t *testing.T) {
 		`{"src":"c1","dest":"n1","body":{"type":"write","msg_id":1,"key":1,"value":2}}` + "\n"
 	synctest.Test(t, func(t *testing.T) {
 		var out, log strings.Builder
-		err := Serve(strings.NewReader(input), &out, &log, Options{Seed: 1})
+		err := ServeUntil(t.Context(), strings.NewReader(input), &out, &log, Options{Seed: 1})
 		if err != nil || !strings.Contains(out.String(), "write_ok") {
 			t.Errorf("got %v and %s", err, out.String())
 		}
@@ -163,7 +164,7 @@ func TestInitWithTooManyNodes(t *testing.T) {
 			`{"type":"init","msg_id":1,"node_id":"n1","node_ids":["n1"` + names + `]}}`
 		var out bytes.Buffer
 		var err error
-		took := allocated(func() { err = Serve(strings.NewReader(line), &out, io.Discard, Options{}) })
+		took := allocated(func() { err = ServeUntil(t.Context(), strings.NewReader(line), &out, io.Discard, Options{}) })
 		if err != nil || took > 100<<20 || out.Len() > 0 {
 			t.Errorf("%.20s: %d bytes allocated, output %.100q, %v", names, took, out.String(), err)
 		}

@@ -28,7 +28,7 @@ func withNode(t *testing.T, workload, nodes string, test func(*client)) {
 		ended := make(chan error)
 		go func() {
 			o := maelstrom.Options{Seed: 1, Workload: workload}
-			err := maelstrom.Serve(stdin, stdout, io.Discard, o)
+			err := maelstrom.ServeUntil(t.Context(), stdin, stdout, io.Discard, o)
 			stdin.Close()
 			stdout.Close()
 			ended <- err

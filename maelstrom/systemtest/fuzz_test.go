@@ -36,7 +36,7 @@ func FuzzLine(f *testing.F) {
 			bytes.NewReader(input),
 			strings.NewReader("\n"+`{"src":"c0","dest":"n1","body":{"type":"status","msg_id":2}}`+"\n"),
 		)
-		if err := maelstrom.Serve(in, &out, &logs, Options{Seed: 1}); err != nil {
+		if err := maelstrom.ServeUntil(t.Context(), in, &out, &logs, Options{Seed: 1}); err != nil {
 			t.Fatal(err)
 		}
 		if signsOfBugs.Match(logs.Bytes()) {

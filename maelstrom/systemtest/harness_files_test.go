@@ -2,6 +2,7 @@ package systemtest
 
 import (
 	"bytes"
+	"context"
 	"io"
 	"os"
 	"path/filepath"
@@ -30,7 +31,7 @@ func (s *site) fill(dir string, writes ...string) {
 // initIn returns the error of a Maelstrom node n1 that only gets its init.
 func initIn(dir string) error {
 	in := strings.NewReader(initLine)
-	return maelstrom.Serve(in, io.Discard, io.Discard, Options{Seed: 1, DataDir: dir})
+	return maelstrom.ServeUntil(context.Background(), in, io.Discard, io.Discard, Options{Seed: 1, DataDir: dir})
 }
 
 // inspect returns the output of the command inspect for a directory of the site.

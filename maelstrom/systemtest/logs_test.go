@@ -94,7 +94,7 @@ func TestBlockedStderr(t *testing.T) {
 		lines := strings.Repeat("garbage\n", 10*logs.MaxLines)
 		began := time.Now()
 		o := Options{Seed: 1, LogLevel: slog.LevelDebug}
-		err := maelstrom.Serve(strings.NewReader(lines), io.Discard, stderr, o)
+		err := maelstrom.ServeUntil(t.Context(), strings.NewReader(lines), io.Discard, stderr, o)
 		if took := time.Since(began); err != nil || took > 3*logs.FlushLimit {
 			t.Errorf("ended after %v: %v", took, err)
 		}

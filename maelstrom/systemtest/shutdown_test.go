@@ -106,7 +106,7 @@ func TestBlockedStdout(t *testing.T) {
 		defer close(stdout.open)
 		f := newFeed()
 		done := make(chan error)
-		go func() { done <- maelstrom.Serve(f, stdout, io.Discard, Options{Seed: 1}) }()
+		go func() { done <- maelstrom.ServeUntil(t.Context(), f, stdout, io.Discard, Options{Seed: 1}) }()
 		write := func(format string, args ...any) {
 			_, _ = fmt.Fprintf(f, `{"src":"c1","dest":"n1","body":`+format+"}\n", args...)
 		}

@@ -20,27 +20,8 @@ import (
 	"maelraft/maelstrom/workbench/report"
 )
 
-// CheckOptions selects the histories to check and the rules. The tags make it a kong command.
-type CheckOptions struct {
-	// Files are the paths of the histories. The path "-" stands for the standard input.
-	Files []string `help:"History files in EDN, JSON or Jepsen's text lines, optionally gzipped; - for stdin; or run directories such as store/latest. For a directory, the verdict includes the failures that the test recorded there, such as crashes." arg:"" name:"file"`
-	// Workload and ConsistencyModels override what the files record. Maelstrom records them only
-	// in its log, but the workload can usually be inferred from the operations.
-	Workload          string `help:"Workload of the history. Default: the one that the run's files record, or that the operations identify." short:"w" placeholder:"NAME"`
-	ConsistencyModels string `help:"Consistency models that transactions must satisfy. Default: those that the run's files record, or strict-serializable." placeholder:"NAMES"`
-	// Conventions is "maelstrom" or "jepsen" to override the recognized origin of the files.
-	Conventions string `help:"Judge registers and transactions as from 'maelstrom', or as from another 'jepsen' test, Knossos or Elle. Default: recognized from the file." placeholder:"NAME"`
-	// InitialValue is the JSON of the value with which each register starts, or "" if it is empty.
-	InitialValue string `help:"Value with which each register starts, such as 0 or '\"\"'. Default: it starts empty." placeholder:"VALUE"`
-	// KeyField is history.Reader.KeyField.
-	KeyField string `help:"Field of an event that holds the key of a register, or 'none'. Default: key or k." placeholder:"NAME"`
-	// MaelstromQuirks makes the official verdict the one that counts.
-	MaelstromQuirks bool `help:"Use Maelstrom's verdict instead of the strict one."`
-	// Raft also checks the stored messages of each run.
-	Raft bool `help:"Also require the messages of a stored run to obey the rules of Raft. Needs run directories."`
-	// Quiet leaves only the final verdict line.
-	Quiet bool `help:"Print only the verdict line."`
-}
+// CheckOptions are the flags of maelraft check. The scripts cannot import package check.
+type CheckOptions = check.Options
 
 // CheckResult is the outcome of a check. Its verdicts are the worst of those
 // of its histories: invalid is worse than unknown, unknown worse than valid.
@@ -54,16 +35,13 @@ type CheckResult struct {
 	Histories []check.Result
 }
 
-// ExitCode is 0 for valid, 1 for invalid and 2 for unknown.
-func (r CheckResult) ExitCode() int { return exit.Code(r.Verdict) }
-
 // Check reads and checks histories, and writes a report to stdout. An error means that there is no
 // verdict: a file is not a history (*history.FileError), which ends the check, or ctx was canceled.
 func Check(ctx context.Context, opts CheckOptions, stdout io.Writer) (CheckResult, error) {
 	if len(opts.Files) == 0 {
 		return CheckResult{}, errors.New("no history was given")
 	}
-	if err := opts.validate(); err != nil {
+	if err := opts.Validate(); err != nil {
 		return CheckResult{}, &options.Error{Option: "check", Why: err.Error()}
 	}
 	sources := make([]check.Source, len(opts.Files))
@@ -76,11 +54,7 @@ func Check(ctx context.Context, opts CheckOptions, stdout io.Writer) (CheckResul
 	out := report.NewPrinter(stdout, opts.Quiet)
 	r := CheckResult{Verdict: checker.Valid, Official: checker.Valid, Strict: checker.Valid}
 	for _, from := range sources {
-		h, err := from.Check(ctx, check.Options{
-			Workload: opts.Workload, ConsistencyModels: opts.ConsistencyModels,
-			Conventions: opts.Conventions, InitialValue: opts.InitialValue, KeyField: opts.KeyField,
-			Quirks: opts.MaelstromQuirks, Raft: opts.Raft,
-		})
+		h, err := from.Check(ctx, opts)
 		if err != nil {
 			return CheckResult{}, err
 		}
@@ -94,18 +68,6 @@ func Check(ctx context.Context, opts CheckOptions, stdout io.Writer) (CheckResul
 	}
 	out.Answer(r.answer())
 	return r, nil
-}
-
-func (o CheckOptions) validate() error {
-	if !slices.Contains([]string{"", check.Maelstrom, check.Jepsen}, o.Conventions) {
-		return fmt.Errorf("--conventions must be %s or %s, got %q",
-			check.Maelstrom, check.Jepsen, o.Conventions)
-	}
-	i := slices.Index(o.Files, check.Stdin)
-	if i >= 0 && slices.Contains(o.Files[i+1:], check.Stdin) {
-		return errors.New("the standard input (-) can be read only once")
-	}
-	return nil
 }
 
 // describeHistory returns the report on a history.

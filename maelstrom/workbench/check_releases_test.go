@@ -38,7 +38,7 @@ func TestNoLegalHistoryFaresWorseThanInARelease(t *testing.T) {
 			opts.Files = []string{writeFile(c.T, c.dir, "history", drawEncoding(h, text))}
 			today := exit.BadArguments
 			if r, err := Check(c.Context(), opts, io.Discard); err == nil {
-				today = r.ExitCode()
+				today = exit.Code(r.Verdict)
 			}
 			for program := range strings.SplitSeq(*releasedPrograms, ",") {
 				released := exitCodeOf(c.T, program, opts)

@@ -125,8 +125,8 @@ func TestCheckReports(t *testing.T) {
 	} {
 		var out bytes.Buffer
 		r, err := Check(t.Context(), c.opts, &out)
-		if err != nil || r.ExitCode() != c.code || !strings.HasSuffix(out.String(), c.last+"\n") {
-			t.Errorf("%s: exit code %d, %v\n%s", c.name, r.ExitCode(), err, out.String())
+		if err != nil || exit.Code(r.Verdict) != c.code || !strings.HasSuffix(out.String(), c.last+"\n") {
+			t.Errorf("%s: exit code %d, %v\n%s", c.name, exit.Code(r.Verdict), err, out.String())
 		}
 		for _, words := range c.words {
 			if !strings.Contains(out.String(), words) {

@@ -56,7 +56,7 @@ func TestBadOptions(t *testing.T) {
 			t.Errorf("%s: %v", says, err)
 		}
 		if _, err := series.Test(t.Context(), o, nil); err == nil {
-			t.Errorf("%s: Run accepted the options", says)
+			t.Errorf("%s: a test accepted the options", says)
 		}
 	}
 	if err := with(options.Flags{}).Validate(); err != nil {

@@ -88,7 +88,7 @@ func (f dataFixture) start(t *testing.T, run int, o maelstrom.Options) *dataClus
 	serve := func(id string, in io.Reader, out io.Writer) error {
 		o := o
 		o.DataDir, o.ClusterName = filepath.Join(f.dir, id), "maelraft"
-		return maelstrom.Serve(in, out, io.Discard, o)
+		return maelstrom.ServeUntil(t.Context(), in, out, io.Discard, o)
 	}
 	return startDataCluster(t, f.Nodes, run*1000, serve)
 }
@@ -175,7 +175,7 @@ func TestDataOfAnotherClusterIsNotMigrated(t *testing.T) {
 		before := readFiles(t, dir)
 		init := `{"src":"c1","dest":"n1","body":{"type":"init","msg_id":1,"node_id":"n1","node_ids":["n1","n9"]}}`
 		o := maelstrom.Options{Seed: 1, DataDir: dir, ClusterName: "another"}
-		err := maelstrom.Serve(strings.NewReader(init+"\n"), io.Discard, io.Discard, o)
+		err := maelstrom.ServeUntil(t.Context(), strings.NewReader(init+"\n"), io.Discard, io.Discard, o)
 		if err == nil || !strings.Contains(err.Error(), "belongs to") || errors.As(err, new(*wal.DamageError)) {
 			t.Errorf("got %v", err)
 		}

@@ -29,7 +29,7 @@ func TestKindNamesOnlyAKnownLeader(t *testing.T) {
 	}
 }
 
-// Users repeat a run by its seed, so the times, targets and texts of a released fault are fixed.
+// Users repeat a run by its seed, so the times, targets and texts of each fault are fixed.
 func TestReleasedSchedules(t *testing.T) {
 	t.Parallel()
 	for fault, want := range map[string]uint32{

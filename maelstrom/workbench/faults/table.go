@@ -38,7 +38,7 @@ type definition struct {
 
 	startsAtOnce bool // otherwise the first fault starts after a gap
 	periodic     bool // each gap is the interval, instead of uniform in [0, 2*interval]
-	// unnamedStream keeps the schedules that releases have drawn for a seed. The faults that set it
+	// unnamedStream keeps the schedule that a stored run names by its seed. The faults that set it
 	// draw the same numbers, so they cannot be combined.
 	unnamedStream bool
 }

@@ -122,7 +122,7 @@ func TestCheckKeepsDowngrade(t *testing.T) {
 	if err != nil || r.Verdict != checker.Unknown || r.Checked.Strict.Verdict != checker.Invalid {
 		t.Fatalf("%s, %+v, %v", r.Verdict, r.Checked.Strict, err)
 	}
-	if checked := checkPath(t, r.Store); checked.ExitCode() != exit.Unknown {
+	if checked := checkPath(t, r.Store); exit.Code(checked.Verdict) != exit.Unknown {
 		t.Errorf("%+v", checked)
 	}
 }
@@ -214,7 +214,7 @@ func TestCheckKeepsDowngradeOfChallenge(t *testing.T) {
 			t.Fatalf("test %d was busy: %s, %v", busyTest, x.grades.Verdict(), x.err)
 		}
 		for _, r := range results {
-			if code := checkPath(t, r.Store).ExitCode(); code != exit.Code(want) {
+			if code := exit.Code(checkPath(t, r.Store).Verdict); code != exit.Code(want) {
 				t.Errorf("test %d was busy: exit code %d", busyTest, code)
 			}
 		}

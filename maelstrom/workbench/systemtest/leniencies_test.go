@@ -87,7 +87,7 @@ func TestLeniencyWithholdsOnlyTheOfficialVerdict(t *testing.T) {
 		}
 		again, err := workbench.Check(t.Context(), workbench.CheckOptions{Files: []string{r.Store}},
 			io.Discard)
-		if err != nil || again.ExitCode() != 0 || again.Official != checker.Unknown {
+		if err != nil || again.Verdict != checker.Valid || again.Official != checker.Unknown {
 			t.Errorf("%s: check says %s and %s: %v", name, again.Verdict, again.Official, err)
 		}
 	}

@@ -40,7 +40,7 @@ func (t *test) serve(_ context.Context, in io.Reader, out, errs io.Writer) error
 	if t.tellsTimeout {
 		o.ClientTimeout = int(t.timeout.Milliseconds())
 	}
-	return maelstrom.Serve(in, out, errs, o)
+	return maelstrom.ServeUntil(context.Background(), in, out, errs, o)
 }
 
 // peerConfig tunes the comparison node for a scenario. results/node.md states the rule, and how it

@@ -35,17 +35,6 @@ func (c Checker) CheckAndClassify(transactions []Transaction) (checker.Reading, 
 	}
 }
 
-// Strongest returns the strongest models of which the history has no known anomaly.
-func (c Checker) Strongest(transactions []Transaction) []Model {
-	return c.classify(transactions).Strongest
-}
-
-// Classify is like Strongest, and also reports whether the history violates all stronger models.
-func (c Checker) Classify(transactions []Transaction) (strongest []Model, isExact bool) {
-	found := c.classify(transactions)
-	return found.Strongest, found.IsExact
-}
-
 func (c Checker) classify(transactions []Transaction) Classification {
 	c.Models = []Model{ReadCommitted}
 	if a, ok := c.analyze(transactions); ok && a.found.Verdict == checker.Valid {

@@ -76,14 +76,18 @@ func TestClassification(t *testing.T) {
 	}
 }
 
+// classify returns the classification that a check against read-committed gives.
+func classify(c isolation.Checker, all transactions) isolation.Classification {
+	c.Models = []isolation.Model{isolation.ReadCommitted}
+	_, found := c.CheckAndClassify(all)
+	return found
+}
+
 func TestHistoryWithoutVerdictHasNoClassification(t *testing.T) {
 	all := transactions{ended(history.Info, txn(0, 1)), txn(2, 3, r(1, 5))}
 	c := isolation.Checker{Models: []isolation.Model{isolation.Serializable}}
 	if _, got := c.CheckAndClassify(all); got.Strongest != nil || got.IsExact {
 		t.Errorf("%+v", got)
-	}
-	if strongest, isExact := c.Classify(all); strongest != nil || isExact {
-		t.Errorf("%v, exactly: %v", strongest, isExact)
 	}
 }
 

@@ -86,10 +86,9 @@ func TestAnomaliesOfVisibility(t *testing.T) {
 				t.Errorf("%s allows %s", model, test.want)
 			}
 		}
-		if slices.ContainsFunc(c.Strongest(test.transactions), func(m isolation.Model) bool {
-			return m.Forbids(test.want)
-		}) {
-			t.Errorf("%s: the history satisfies %v", test.want, c.Strongest(test.transactions))
+		strongest := classify(c, test.transactions).Strongest
+		if slices.ContainsFunc(strongest, func(m isolation.Model) bool { return m.Forbids(test.want) }) {
+			t.Errorf("%s: the history satisfies %v", test.want, strongest)
 		}
 	}
 }
@@ -140,7 +139,7 @@ func causalHistory(count, lifetime int) (all transactions) {
 func TestCausalStoreIsValid(t *testing.T) {
 	for _, lifetime := range []int{32, 0} {
 		all := causalHistory(cmp.Or(*sizeFlag, max(short.Runs(20_000), 4000)), lifetime)
-		got := isolation.Checker{}.Strongest(all)
+		got := classify(isolation.Checker{}, all).Strongest
 		if !slices.Equal(got, []isolation.Model{"causal-cerone"}) {
 			t.Errorf("with a lifetime of %d, the history satisfies %v", lifetime, got)
 		}
@@ -167,9 +166,9 @@ func TestVisibilityLimit(t *testing.T) {
 	}
 	// A lost update leaves only models that depend on the search.
 	lostUpdate := transactions{txn(0, 9, null(-1), w(-1, 1)), txn(0, 9, null(-1), w(-1, 2))}
-	got, isExact := isolation.Checker{}.Classify(slices.Concat(all, lostUpdate))
-	if isExact || !slices.Equal(got, []isolation.Model{"read-atomic"}) {
-		t.Errorf("the history satisfies %v, exactly: %v", got, isExact)
+	got := classify(isolation.Checker{}, slices.Concat(all, lostUpdate))
+	if got.IsExact || !slices.Equal(got.Strongest, []isolation.Model{"read-atomic"}) {
+		t.Errorf("the history satisfies %v, exactly: %v", got.Strongest, got.IsExact)
 	}
 	// Two readers that depend on different writers of key -1 each read the other's value.
 	violation := transactions{

@@ -22,12 +22,6 @@ import (
 	"maelraft/maelstrom/workbench/report"
 )
 
-// Options override what the files record. See workbench.CheckOptions.
-type Options struct {
-	Workload, ConsistencyModels, Conventions, InitialValue, KeyField string
-	Quirks, Raft                                                     bool
-}
-
 // Result is the outcome for one history.
 type Result struct {
 	report.Result // has the verdicts and the findings, and the counts of the operations
@@ -106,7 +100,7 @@ func (s Source) Check(ctx context.Context, opts Options) (Result, error) {
 	}
 	h, rules := in.history, conventionsOf(in.history)
 	r := Result{File: s.file, Tool: rules.tool}
-	r.Quirks = opts.Quirks
+	r.Quirks = opts.MaelstromQuirks
 	if s.run != nil && s.run.Quirks {
 		r.Quirks = true
 		h.Remarks = append(h.Remarks,

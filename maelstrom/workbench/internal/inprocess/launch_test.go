@@ -22,7 +22,7 @@ func launchOwnNode(o options.Flags) process.Launcher {
 		var p pauser
 		serve := func(ctx context.Context, in io.Reader, out, log io.Writer) error {
 			in, out = pausedInput{ctx, &p, in}, pausedOutput{ctx, &p, out}
-			return maelstrom.Serve(in, out, log, node)
+			return maelstrom.ServeUntil(context.Background(), in, out, log, node)
 		}
 		r, err := process.Function(serve)(dir, args)
 		if err == nil {

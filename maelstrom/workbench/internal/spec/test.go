@@ -131,8 +131,7 @@ type Header struct {
 	Conditions []string
 }
 
-// Caller is what a run knows of the command or the series that has started it. The zero value is
-// that of a Go program.
+// Caller is what a run knows of the command or the series that has started it.
 type Caller struct {
 	// Program names maelraft in the printed commands.
 	Program shell.Program

@@ -7,7 +7,7 @@ import (
 )
 
 // This file is frozen. Its patterns describe the sentences of releases 1 to 6, which stored runs
-// and released programs still have. Do not adapt them when you reword a sentence.
+// still have. Do not adapt them when you reword a sentence.
 
 var (
 	releasedCount     = regexp.MustCompile(`^([^\n(:]+) \((\d{1,9})\)($|: )`)

@@ -2,8 +2,8 @@
 // depend on subjects and never on sentences, so a sentence of the bench can be reworded without
 // changing a verdict, a grade or advice. The layout of evidence may still depend on its text.
 //
-// released.go reads the sentences of stored runs and of programs that have no subjects. Package
-// wording reads the texts that today's formats still store without fields.
+// released.go reads the sentences of stored runs that have no subjects. Package wording reads the
+// texts that today's formats still store without fields.
 package subject
 
 import (

@@ -12,8 +12,7 @@ import (
 )
 
 const (
-	// Encode writes plainVersion if it can, which every release reads. A release that knows no
-	// drift refuses driftVersion.
+	// Encode writes plainVersion if it can, and driftVersion for a schedule with drift.
 	plainVersion, driftVersion = 1, 2
 	// maxID leaves room for the IDs of further actions.
 	maxID = 1 << 30
