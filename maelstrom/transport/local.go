@@ -15,8 +15,8 @@ import (
 	"sync"
 	"time"
 
+	"maelraft/internal/durable"
 	"maelraft/maelstrom/internal/backend"
-	"maelraft/maelstrom/internal/base/datadir"
 	"maelraft/maelstrom/internal/base/sockets"
 	"maelraft/maelstrom/internal/server/mesh"
 )
@@ -105,7 +105,7 @@ func (o Options) peersOn(manyAddresses bool) (peers []string) {
 func (o Options) keepRunning(
 	ctx context.Context, peers string, out *firstLine, failure *error,
 ) error {
-	if err := datadir.MakeDir(o.parentDir()); err != nil {
+	if err := durable.MakeDir(o.parentDir()); err != nil {
 		return err
 	}
 	log := &logFile{path: filepath.Join(o.parentDir(), o.ID+".log")}

@@ -61,13 +61,13 @@
 //	rewrite.go    rewriting a file that is mostly obsolete
 //	errors.go     errors, with advice for the operator
 //	fs.go         the file system interface
-//	dir.go        its implementation; lock_*.go and sync_*.go are specific to the system
+//	dir.go        its implementation; system_*.go and sync_*.go are specific to the system
 //	inspect.go    read-only access to a directory
 //	salvage.go    reading the intact part of a damaged log
 //	migrate.go    directories of earlier releases; format2.go has what only the oldest needs
 //
 // Package wal/simfs is a simulated file system for tests; raft/sim runs whole clusters on it.
 //
-// This package imports only raft, raft/core, raft/internal/legacy, the standard library and, on
+// This package imports only raft, raft/core, internal packages, the standard library and, on
 // Linux, golang.org/x/sys/unix.
 package wal

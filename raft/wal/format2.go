@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 
+	"maelraft/internal/flock"
 	"maelraft/raft"
 	"maelraft/raft/internal/legacy"
 )
@@ -87,7 +88,7 @@ func parseHeader2(h []byte, generation uint64, offset int64) (header, error) {
 
 // lockFormat2 takes the lock that release 1 uses, if the directory has its lock file. A node
 // of that release holds no other lock, and its log must not be migrated while it runs.
-func (d *dir) lockFormat2(kind int) (locks, error) {
+func (d *dir) lockFormat2(kind flock.Kind) (locks, error) {
 	f, err := os.Open(d.Path(lockFile2))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil

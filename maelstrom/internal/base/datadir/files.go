@@ -6,6 +6,8 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+
+	"maelraft/internal/durable"
 )
 
 // This file reads and writes the small files that a node keeps beside its log.
@@ -77,31 +79,16 @@ func Remove(dir, name string) error {
 	case err != nil:
 		return err
 	}
-	return syncFile(dir)
+	return durable.Sync(dir)
 }
 
 // ReplaceFile writes a file atomically and durably.
 func ReplaceFile(dir, name string, text []byte) error {
 	path := filepath.Join(dir, name)
-	if err := errors.Join(MakeDir(dir), writeDurably(path+".new", text)); err != nil {
+	if err := errors.Join(durable.MakeDir(dir), writeDurably(path+".new", text)); err != nil {
 		return err
 	}
-	return errors.Join(os.Rename(path+".new", path), syncFile(dir))
-}
-
-// MakeDir creates a directory and its parents durably.
-func MakeDir(path string) error {
-	if _, err := os.Stat(path); err == nil {
-		return nil
-	}
-	parent := filepath.Dir(path)
-	if err := MakeDir(parent); err != nil {
-		return err
-	}
-	if err := os.Mkdir(path, 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
-		return err
-	}
-	return syncFile(parent)
+	return errors.Join(os.Rename(path+".new", path), durable.Sync(dir))
 }
 
 // writeDurably writes and syncs a file. Its name is durable once its directory has been synced.
@@ -109,14 +96,5 @@ func writeDurably(path string, text []byte) error {
 	if err := os.WriteFile(path, text, 0o600); err != nil {
 		return err
 	}
-	return syncFile(path)
-}
-
-// syncFile syncs a file or a directory.
-func syncFile(path string) error {
-	f, err := os.Open(path)
-	if err != nil {
-		return err
-	}
-	return errors.Join(f.Sync(), f.Close())
+	return durable.Sync(path)
 }

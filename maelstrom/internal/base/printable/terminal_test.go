@@ -11,11 +11,12 @@ import (
 func TestFilesAndPipesAreNotTerminals(t *testing.T) {
 	null, nullErr := os.Open(os.DevNull)
 	file, fileErr := os.Create(filepath.Join(t.TempDir(), "file"))
+	zero, zeroErr := os.Open("/dev/zero") // a character device, as a terminal is
 	r, w, pipeErr := os.Pipe()
-	if err := errors.Join(nullErr, fileErr, pipeErr); err != nil {
+	if err := errors.Join(nullErr, zeroErr, fileErr, pipeErr); err != nil {
 		t.Fatal(err)
 	}
-	for _, f := range []*os.File{null, file, r, w} {
+	for _, f := range []*os.File{null, zero, file, r, w} {
 		if IsTerminal(f) {
 			t.Errorf("%s counts as a terminal", f.Name())
 		}

@@ -8,6 +8,9 @@ import (
 	"os"
 	"path/filepath"
 	"syscall"
+
+	"maelraft/internal/durable"
+	"maelraft/internal/flock"
 )
 
 // partialSuffix marks a backup that is still being written. The name is always the same, so the
@@ -29,10 +32,12 @@ type file interface {
 // replaces an existing file only once the new one is durable and verified. After an error it leaves
 // no new file, unless the error is ErrNotDurable.
 func Save(path string, write func(io.Writer) error) (Summary, error) {
-	return save(path, write, func(f *os.File) file { return f })
+	return save(path, write, func(f *os.File) file { return f }, durable.Sync)
 }
 
-func save(path string, write func(io.Writer) error, wrap func(*os.File) file) (Summary, error) {
+func save(
+	path string, write func(io.Writer) error, wrap func(*os.File) file, syncDir func(string) error,
+) (Summary, error) {
 	if target, err := filepath.EvalSymlinks(path); err == nil {
 		path = target
 	}
@@ -51,7 +56,7 @@ func save(path string, write func(io.Writer) error, wrap func(*os.File) file) (S
 	if err != nil {
 		return Summary{}, errors.Join(err, os.Remove(partial.Name()))
 	}
-	if err := syncDir(filepath.Dir(path), wrap); err != nil {
+	if err := syncDir(filepath.Dir(path)); err != nil && !cannotBeSynced(err) {
 		return summary, fmt.Errorf("%w: %w", ErrNotDurable, err)
 	}
 	return summary, nil
@@ -74,8 +79,9 @@ func openPartial(path string) (*os.File, error) {
 
 // claim locks and empties a file. The last holder of the lock may have renamed it meanwhile.
 func claim(f *os.File) error {
-	if err := lock(f); err != nil {
-		return err
+	// Without locks, two backups to one file damage each other, and their verification fails.
+	if errors.Is(flock.Lock(f, flock.Exclusive), flock.ErrHeld) {
+		return errInUse
 	}
 	opened, err := f.Stat()
 	if err != nil {
@@ -106,17 +112,9 @@ func fill(f file, write func(io.Writer) error) (Summary, error) {
 	return Verify(f)
 }
 
-// syncDir makes a rename durable where that is possible: a directory for backups need not be
-// readable, and some network file systems cannot sync one.
-func syncDir(path string, wrap func(*os.File) file) error {
-	dir, err := os.Open(path)
-	if err == nil {
-		defer dir.Close()
-		err = wrap(dir).Sync()
-	}
-	if errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.EINVAL) ||
-		errors.Is(err, syscall.ENOTSUP) {
-		return nil
-	}
-	return err
+// cannotBeSynced reports whether the sync of a directory is impossible, which is no failure: a
+// directory for backups need not be readable, and some network file systems cannot sync one.
+func cannotBeSynced(err error) bool {
+	return errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.EINVAL) ||
+		errors.Is(err, syscall.ENOTSUP)
 }

@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"syscall"
 	"testing"
+
+	"maelraft/internal/durable"
 )
 
 // faultyFile fails its call with a given number, and with damages set writes wrong bytes.
@@ -16,7 +18,6 @@ type faultyFile struct {
 	failAt, calls int
 	damages       bool
 	unsynced      bool
-	dirError      error // of the sync of its directory
 }
 
 func (f *faultyFile) step() error {
@@ -49,20 +50,9 @@ func (f *faultyFile) Sync() error {
 }
 
 func (f *faultyFile) wrap(real *os.File) file {
-	if info, err := real.Stat(); err == nil && info.IsDir() {
-		return faultyDir{real, f.dirError}
-	}
 	f.File = real
 	return f
 }
-
-// faultyDir has a given result of Sync.
-type faultyDir struct {
-	*os.File
-	err error
-}
-
-func (d faultyDir) Sync() error { return d.err }
 
 func writeNew(w io.Writer) error { return Write(w, testHeader, writing([]byte("new"))) }
 
@@ -89,7 +79,7 @@ func TestFailedSaveKeepsTheOlderFile(t *testing.T) {
 	path := olderBackup(t)
 	for step := 1; ; step++ {
 		f := &faultyFile{failAt: step}
-		_, err := save(path, writeNew, f.wrap)
+		_, err := save(path, writeNew, f.wrap, durable.Sync)
 		if f.calls < step {
 			if err != nil || f.unsynced {
 				t.Errorf("got %v; unsynced: %v", err, f.unsynced)
@@ -109,7 +99,8 @@ func TestSaveReportsAFailedSyncOfTheDirectory(t *testing.T) {
 		syscall.EIO: ErrNotDurable, syscall.EACCES: nil, syscall.EINVAL: nil, syscall.ENOTSUP: nil,
 	} {
 		path := olderBackup(t)
-		if _, err := save(path, writeNew, (&faultyFile{dirError: cause}).wrap); !errors.Is(err, want) {
+		syncDir := func(string) error { return cause }
+		if _, err := save(path, writeNew, new(faultyFile).wrap, syncDir); !errors.Is(err, want) {
 			t.Errorf("%v: got %v, want %v", cause, err, want)
 		}
 		wantOnly(t, path, backupOf(t, "new"))
@@ -118,7 +109,7 @@ func TestSaveReportsAFailedSyncOfTheDirectory(t *testing.T) {
 
 func TestSaveVerifiesTheFile(t *testing.T) {
 	path := olderBackup(t)
-	if _, err := save(path, writeNew, (&faultyFile{damages: true}).wrap); !errors.Is(err, ErrDamaged) {
+	if _, err := save(path, writeNew, (&faultyFile{damages: true}).wrap, durable.Sync); !errors.Is(err, ErrDamaged) {
 		t.Errorf("a damaged file: got %v", err)
 	}
 	if _, err := Save(path, writing(backupOf(t, "new")[:80])); !errors.Is(err, ErrTruncated) {

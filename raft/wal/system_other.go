@@ -5,7 +5,6 @@ package wal
 import (
 	"fmt"
 	"io/fs"
-	"os"
 	"runtime"
 )
 
@@ -15,17 +14,6 @@ import (
 var noLocks = fmt.Errorf("a data directory cannot be used on %s: the system has no flock. "+
 	"Run the node without a data directory, or on Linux, macOS or a BSD; on Windows, use WSL",
 	runtime.GOOS)
-
-const (
-	exclusive = iota
-	shared
-)
-
-// lock is never called.
-func lock(*os.File, int) error { return noLocks }
-
-// unlock has no lock to release.
-func unlock(*os.File) {}
 
 // deleted is never called.
 func deleted(fs.FileInfo) bool { return false }
