@@ -45,7 +45,7 @@ func (c RestoreCommand) Run() error {
 		defer in.Close()
 	}
 	if printable.IsTerminal(in) {
-		return cli.BadArguments(errors.New("a backup cannot be read from a terminal or a device"))
+		return cli.BadArguments(errors.New("a backup cannot be read from a terminal"))
 	}
 	progress := backup.NewProgress("restoring", 0)
 	if info, err := in.Stat(); err == nil && info.Mode().IsRegular() {

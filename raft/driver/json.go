@@ -8,6 +8,8 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+
+	"maelraft/internal/utf8json"
 )
 
 // JSON returns the codec that the zero Codec stands for: encoding/json, without its silent losses.
@@ -52,25 +54,16 @@ func JSON[C any]() Codec[C] {
 	return Codec[C]{Encode: encode, Decode: decodeKnownFields[C]}
 }
 
-// replacement is what json.Marshal writes for a byte that is not UTF-8. It does not escape a real
-// U+FFFD.
-var replacement = []byte(`\ufffd`)
-
 // marshalUTF8 is json.Marshal, but fails on a string that is not UTF-8.
 func marshalUTF8[C any](value C) ([]byte, error) {
 	text, err := json.Marshal(value)
-	if err != nil || !bytes.Contains(text, replacement) {
-		return text, err
+	if err != nil {
+		return nil, err
 	}
-	// The same letters survive a round trip if they are part of a valid string or of raw JSON.
-	decoded, err := unmarshal[C](text)
-	if err == nil {
-		again, _ := json.Marshal(decoded) // after an error it is empty, and the value is refused
-		if bytes.Count(again, replacement) >= bytes.Count(text, replacement) {
-			return text, nil
-		}
+	if err := utf8json.Check(value, text); err != nil {
+		return nil, err
 	}
-	return nil, fmt.Errorf("JSON cannot carry this %T: a string is not UTF-8; use []byte", value)
+	return text, nil
 }
 
 // marshalUnescaped is json.Marshal without its escapes for <, > and &. They would change a

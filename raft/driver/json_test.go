@@ -144,7 +144,7 @@ func TestJSONRefusesWhatItWouldAlter(t *testing.T) {
 		"big.Int in any":     {encodeError[any](big.NewInt(1<<60 + 1)), "rounded"},
 		"NaN":                {encodeError(math.NaN()), "NaN"},
 		"cannot be read":     {encodeError(level(1)), "cannot be read"},
-		"too deep":           {encodeError(deep), "cannot be read"},
+		"too deep":           {encodeError(deep), "exceeded max depth"},
 	} {
 		if c.err == nil || !strings.Contains(c.err.Error(), c.want) {
 			t.Errorf("%s: got %v, want %q", name, c.err, c.want)

@@ -1,12 +1,12 @@
 package node
 
 import (
-	"bytes"
 	"encoding/json"
 	"fmt"
 	"maps"
 	"reflect"
 
+	"maelraft/internal/utf8json"
 	"maelraft/maelstrom/internal/base/jsonl"
 	"maelraft/maelstrom/service"
 	"maelraft/raft/driver"
@@ -85,16 +85,16 @@ func codecOf[C any](typed driver.Codec[session.Command[C]]) driver.Codec[command
 // withJSON fills in the functions that a codec lacks. The default is driver.JSON, which refuses a
 // command that JSON would alter.
 func withJSON[C any](codec driver.Codec[C]) driver.Codec[C] {
-	switch standard := driver.JSON[C](); {
+	switch {
 	case codec.Encode == nil && codec.Decode == nil:
-		return standard
+		return driver.JSON[C]()
 	case codec.Encode == nil: // the service's Decode may recover what JSON alone would lose
 		codec.Encode = func(c C) ([]byte, error) {
 			text, err := jsonl.Marshal(c)
-			if err == nil && bytes.Contains(text, []byte(`\ufffd`)) { // perhaps not UTF-8
-				_, err = standard.Encode(c)
+			if err != nil {
+				return nil, err
 			}
-			return text, err
+			return text, utf8json.Check(c, text)
 		}
 	case codec.Decode == nil:
 		codec.Decode = func(text []byte) (c C, err error) {

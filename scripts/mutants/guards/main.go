@@ -35,6 +35,10 @@ var judges = map[string][]string{
 
 	"maelstrom/internal/node": {"maelstrom/internal/node"},
 
+	"internal/durable":  {"internal/durable", "raft/wal"},
+	"internal/flock":    {"raft/wal"},
+	"internal/utf8json": {"internal/utf8json"},
+
 	checkers + "counters":  {checkers + "counters", workloads + "counter"},
 	checkers + "isolation": {checkers + "isolation", workloads + "txn"},
 	checkers + "logs":      {checkers + "logs", workloads + "kafka"},
