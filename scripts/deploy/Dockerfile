@@ -2,7 +2,8 @@
 #
 #   docker build -f scripts/deploy/Dockerfile -t maelraft:local .
 
-FROM golang:1.25 AS build
+# The tag 1 is the latest stable Go.
+FROM golang:1 AS build
 WORKDIR /src
 COPY go.mod go.sum ./
 RUN go mod download

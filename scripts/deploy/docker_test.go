@@ -3,7 +3,6 @@ package deploy
 import (
 	"encoding/json"
 	"os/exec"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -32,10 +31,8 @@ func dockerCommand(t *testing.T, instruction string) (argv []string) {
 
 func TestImageHasWhatTheBuildNeeds(t *testing.T) {
 	instructions := readDockerfile(t)
-	module := readFile(t, root+"/go.mod")
-	version := regexp.MustCompile(`(?m)^go (\d+\.\d+)`).FindStringSubmatch(module)
-	if from := instructions["FROM"][0]; !strings.HasPrefix(from, "golang:"+version[1]+" ") {
-		t.Errorf("FROM %s, but go.mod says %s", from, version[0])
+	if from := instructions["FROM"][0]; !strings.HasPrefix(from, "golang:1 ") {
+		t.Errorf("FROM %s is not the latest stable Go", from)
 	}
 	if err := testcache.DependOn("maelraft"); err != nil {
 		t.Fatal(err)
