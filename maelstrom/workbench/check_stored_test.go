@@ -11,6 +11,7 @@ import (
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/internal/resultfile"
 	"maelraft/maelstrom/workbench/internal/store"
+	"maelraft/scripts/compat"
 )
 
 // mustCheck checks a file or a run, and returns the result and the output.
@@ -44,10 +45,15 @@ func copyRun(t *testing.T, release, name string) string {
 
 func TestRunsOfReleases(t *testing.T) {
 	t.Parallel()
-	for release, operations := range map[string]int{
-		"d6e2edc": 28, "87d5c25": 41, "287e0d9b": 41, "e26bd8bd": 41, "88b39656": 41,
-		"914abdb4": 41, "1111f312": 41, "04d31660": 41, "91403824": 41,
-	} {
+	releases, err := compat.Releases()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, r := range releases {
+		release, operations := r.Commit, 41
+		if r.Number == 1 {
+			operations = 28
+		}
 		dir := copyRun(t, release, "valid")
 		r := checkPath(t, dir)
 		if r.Verdict != checker.Valid || r.Histories[0].Figures.Operations.Total != operations {

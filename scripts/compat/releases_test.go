@@ -8,7 +8,7 @@ import (
 )
 
 // A release is never taken off the list.
-func TestReleasesBeginWithTheFirstTen(t *testing.T) {
+func TestReleasesBeginWithTheFirstEleven(t *testing.T) {
 	releases, err := Releases()
 	want := []Release{
 		{1, "d6e2edc", 2, 0},
@@ -21,6 +21,7 @@ func TestReleasesBeginWithTheFirstTen(t *testing.T) {
 		{8, "1111f312", 9, 1},
 		{9, "04d31660", 9, 1},
 		{10, "91403824", 9, 1},
+		{11, "ec531e22", 9, 1},
 	}
 	if err != nil || len(releases) < len(want) || !slices.Equal(releases[:len(want)], want) {
 		t.Errorf("got %#v, %v; want %#v first", releases, err, want)
