@@ -34,20 +34,27 @@ func TestEveryIntegerFlagReadsLeadingZerosAsDecimal(t *testing.T) {
 	}
 }
 
-func TestFlagsOfTheNewestRelease(t *testing.T) {
-	releases, err := compat.Releases()
+func TestFlagsOfTheLatestRelease(t *testing.T) {
+	release, err := compat.Latest()
 	if err != nil {
 		t.Fatal(err)
 	}
-	parser := newParser(&commands{})
-	release := releases[len(releases)-1]
+	breaks, err := release.Breaks(".")
+	if err != nil {
+		t.Fatal(err)
+	}
 	flags, err := release.Flags("scripts/compat")
 	if err != nil || len(flags) == 0 {
 		t.Fatalf("%s has no recorded flags (%v): run make compat-record", release, err)
 	}
+	parser := newParser(&commands{})
 	for _, old := range flags {
+		name := old.Command + " --" + old.Name
+		if breaks.Include(name) || breaks.Include("--"+old.Name) {
+			continue
+		}
 		if err := checkReleasedFlag(parser, old); err != nil {
-			t.Errorf("%s --%s of %s: %v", old.Command, old.Name, release, err)
+			t.Errorf("%s: %v; %s", name, err, release.HowToList(name))
 		}
 	}
 }

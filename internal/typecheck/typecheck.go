@@ -1,6 +1,6 @@
 // Package typecheck resolves the names in a package's source. It serves the tests that keep
-// boundaries between the files of one package, which the compiler does not know, and the test that
-// every mutant compiles.
+// boundaries between the files of one package, which the compiler does not know, the test that
+// every mutant compiles, and that of the manual's Go names.
 package typecheck
 
 import (
@@ -41,7 +41,7 @@ func Load(t testing.TB) Package {
 		}
 		files = append(files, file)
 	}
-	checker := types.Config{Importer: Importer(t, p.Positions, source.Imports)}
+	checker := types.Config{Importer: Importer(t, ".", p.Positions, source.Imports)}
 	p.Types, err = checker.Check(source.Name, p.Positions, files, &types.Info{Uses: p.Uses})
 	if err != nil {
 		t.Fatal(err)
@@ -50,11 +50,12 @@ func Load(t testing.TB) Package {
 }
 
 // Importer imports the listed packages in their compiled form, which is much faster than checking
-// their source.
-func Importer(t testing.TB, positions *token.FileSet, paths []string) types.Importer {
+// their source. dir is in their module.
+func Importer(t testing.TB, dir string, positions *token.FileSet, paths []string) types.Importer {
 	t.Helper()
 	list := exec.Command("go", "list", "-export", "-f", "{{.ImportPath}} {{.Export}}")
 	list.Args, list.Stderr = append(list.Args, paths...), t.Output()
+	list.Dir = dir
 	out, err := list.Output()
 	if err != nil {
 		t.Fatalf("go list: %v", err)

@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 )
 
-// FlagsFile is the fixture that `make compat-record` writes for the newest release.
+// FlagsFile is the fixture that `make compat-record` writes for the latest release.
 const FlagsFile = "flags.jsonl"
 
 // Flag is a flag in the help of a release.

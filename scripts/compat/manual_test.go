@@ -29,7 +29,7 @@ func TestManualPlacesEveryCommit(t *testing.T) {
 		t.Fatalf("found the commands %q; error: %v", script, err)
 	}
 	if !releases[0].InClone(root) {
-		skipOutsideCI(t, "this clone lacks the releases; git fetch --unshallow gets them")
+		compat.SkipOutsideCI(t, "this clone lacks the releases; git fetch --unshallow gets them")
 	}
 	newest := releases[len(releases)-1].String()
 	want := map[string]string{script[1]: "release 7", "HEAD": newest, "HEAD-dirty": newest}

@@ -1,22 +1,12 @@
-// Package compat checks that the data and the backups of every release still open. The releases are
-// listed in releases.txt, and what each one stored is recorded in testdata/COMMIT/, so these checks
-// need no git history. This package is for maelraft's own use.
-//
-// `make compat` runs all checks. It starts the recorded clusters of serve at their recorded
-// loopback addresses, so run only one at a time. It also builds the commit [OldestPeer], and
-// upgrades a cluster of it under load. Outside CI, that is skipped if the clone lacks the commit.
-//
-// To add a release:
-//
-//  1. Add its line to releases.txt, and its row to the table in docs/upgrading.md. The row
-//     links to its section on that page.
-//  2. Run `make compat-record COMMIT=...`, which records its data, backups and flags.
-//  3. Commit testdata/COMMIT/, and delete the flags of the previous release.
+// Package compat checks the promises to users: the data of every release still opens, and what
+// follows the manual of the latest one still works. README.md describes the checks, and how to add
+// a release. This package is for maelraft's own use.
 package compat
 
 import (
 	"cmp"
 	_ "embed"
+	"errors"
 	"fmt"
 	"path/filepath"
 	"regexp"
@@ -27,9 +17,6 @@ import (
 
 //go:embed releases.txt
 var releasesText string
-
-// OldestPeer is the oldest commit whose nodes may be in one cluster with today's.
-const OldestPeer = "ec531e22"
 
 // Release is a version that users may depend on.
 type Release struct {
@@ -47,6 +34,15 @@ func (r Release) Dir() string { return filepath.Join("testdata", r.Commit) }
 
 // Releases returns the releases in releases.txt, oldest first.
 func Releases() ([]Release, error) { return parseReleases(releasesText) }
+
+// Latest returns the last release in releases.txt.
+func Latest() (Release, error) {
+	releases, err := Releases()
+	if len(releases) == 0 {
+		return Release{}, cmp.Or(err, errors.New("releases.txt is empty"))
+	}
+	return releases[len(releases)-1], nil
+}
 
 // Find returns the release of a commit.
 func Find(commit string) (Release, error) {

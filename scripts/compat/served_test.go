@@ -170,7 +170,7 @@ func TestServedDirectoriesOpen(t *testing.T) {
 	forEachServed(t, func(s site, _ compat.Release, c servedCluster) {
 		host, _, _ := net.SplitHostPort(c.first())
 		if s.Rig.Host() == "127.0.0.1" {
-			skipOutsideCI(s, "this system lacks the loopback address %s", host)
+			compat.SkipOutsideCI(s, "this system lacks the loopback address %s", host)
 		}
 		s.check(c)
 		s.check(c)

@@ -2,14 +2,39 @@ package compat
 
 import (
 	"fmt"
+	"os"
 	"os/exec"
 	"path/filepath"
+	"testing"
 )
 
 // InClone reports whether the clone at root has the release's commit. A shallow clone or an
 // unpacked archive does not.
 func (r Release) InClone(root string) bool {
 	return exec.Command("git", "-C", root, "cat-file", "-e", r.Commit+"^{commit}").Run() == nil
+}
+
+// Source returns a temporary directory with the release's source. Outside CI, it skips the test if
+// the clone at root lacks the commit.
+func (r Release) Source(t testing.TB, root string) string {
+	t.Helper()
+	if !r.InClone(root) {
+		SkipOutsideCI(t, "this clone lacks commit %s; git fetch --unshallow gets it", r.Commit)
+	}
+	dir := t.TempDir()
+	if err := r.Unpack(root, dir); err != nil {
+		t.Fatal(err)
+	}
+	return dir
+}
+
+// SkipOutsideCI skips a test that cannot run here. CI must run every test, so there the test fails.
+func SkipOutsideCI(t testing.TB, format string, args ...any) {
+	t.Helper()
+	if os.Getenv("CI") == "true" {
+		t.Fatalf(format, args...)
+	}
+	t.Skipf(format, args...)
 }
 
 // Unpack writes the release's source from the clone at root to dir, which is an absolute path.

@@ -15,23 +15,9 @@ const (
 	compilerGC  = "GOGC=400"
 )
 
-// unpackRelease returns a directory with a release's source, from the history of this clone.
-func unpackRelease(t *testing.T, release compat.Release) string {
-	const root = "../.."
-	if !release.InClone(root) {
-		skipOutsideCI(t, "this clone lacks commit %s; git fetch --unshallow gets it",
-			release.Commit)
-	}
-	dir := t.TempDir()
-	if err := release.Unpack(root, dir); err != nil {
-		t.Fatal(err)
-	}
-	return dir
-}
-
 // buildRelease builds a release, and returns the program.
 func buildRelease(t *testing.T, release compat.Release) string {
-	dir := unpackRelease(t, release)
+	dir := release.Source(t, "../..")
 	program := filepath.Join(dir, "maelraft")
 	build := exec.Command("go", "build", "-C", dir, "-buildvcs=false", "-o", program,
 		"-gcflags=maelraft/...="+unoptimized, "-ldflags=-s -w", ".")

@@ -3,7 +3,6 @@ package compat_test
 import (
 	"flag"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -28,7 +27,11 @@ func TestRollingUpgrade(t *testing.T) {
 	if *upgradeTo == "" {
 		t.Skip("make compat runs this test")
 	}
-	old := buildRelease(t, compat.Release{Commit: compat.OldestPeer})
+	release, err := compat.Latest()
+	if err != nil {
+		t.Fatal(err)
+	}
+	old := buildRelease(t, release)
 	testRollingUpgrade(t, old, *upgradeTo)
 	testJoins(t, old, *upgradeTo)
 	testWitnesses(t, old, *upgradeTo)
@@ -37,22 +40,21 @@ func TestRollingUpgrade(t *testing.T) {
 func testRollingUpgrade(t *testing.T, old, current string) {
 	c := startUpgrade(t, old)
 	n1, n2, n3 := c.nodes[0], c.nodes[1], c.nodes[2]
-	n4 := c.Rig.NewNode(n1.Config, "n4", c.Rig.Address())
-	n4.Program = current
 
 	c.restart(n1, current, n2) // a new node catches up with an old leader
-	c.restart(n3, old, n1)     // and an old node with a new leader
-	c.wantComparison(current, "n1, n2 and n3 had the same state")
+	c.join("n4", current, n1)  // which admits another new node
+	c.setLimit(n1, 1<<30)
+	c.restart(n3, old, n1)      // an old node catches up with a new leader
+	n5 := c.join("n5", old, n3) // which admits another old node
+	c.setLimit(n3, 1<<29)
+	const allEqual = "n1, n2, n3, n4 and n5 had the same state"
+	c.wantComparison(current, allEqual)
+
 	c.restart(n2, current, n2) // the old leader itself stops
 	c.restart(n3, current, n1)
-
-	n4.Flags = n4.JoinFlags(n3.Address)
-	c.Must(n4.Start())
-	c.nodes = append(c.nodes, n4)
-	c.load.Add(n4.Address)
-	c.Must(c.Rig.Client.WaitVoters(n4.Address, c.nodes.Names()...))
-	c.restart(n1, current, n4) // its --peers still lacks n4
-	c.wantComparison(current, "n1, n2, n3 and n4 had the same state")
+	c.restart(n5, current, n1)
+	c.restart(n1, current, n5) // its --peers still lacks n5
+	c.wantComparison(current, allEqual)
 
 	c.load.Stop()
 	c.Must(c.nodes.Verify(c.load.Acknowledged()))
@@ -88,6 +90,36 @@ func (c *upgrade) restart(n *rig.Node, program string, leader *rig.Node) {
 	c.Must(c.load.WaitWrites(n.Address, 20))
 }
 
+// join adds a node that runs a program, through a member, and sends it a share of the load.
+func (c *upgrade) join(name, program string, via *rig.Node) *rig.Node {
+	c.Helper()
+	n := c.Rig.NewNode(via.Config, name, c.Rig.Address())
+	n.Program = program
+	n.Flags = n.JoinFlags(via.Address)
+	c.Must(n.Start())
+	c.nodes = append(c.nodes, n)
+	c.load.Add(n.Address)
+	c.Must(c.Rig.Client.WaitVoters(n.Address, c.nodes.Names()...))
+	c.Must(c.load.WaitWrites(n.Address, 20))
+	return n
+}
+
+// setLimit sends set_limit, which has its own form in the messages of release 11, and waits until
+// every node has executed it.
+func (c *upgrade) setLimit(via *rig.Node, bytes int) {
+	c.Helper()
+	c.Must(c.Rig.Client.Retry(via.Address, rig.Request{"type": "set_limit", "bytes": bytes}).Err())
+	for _, n := range c.nodes {
+		c.Must(rig.Until(func() error {
+			status := c.Rig.Client.Ask(n.Address, rig.Request{"type": "status"}).Fields
+			if got := status["state_limit_bytes"]; got != float64(bytes) {
+				return fmt.Errorf("%s has the limit %v, want %d", n.Name, got, bytes)
+			}
+			return nil
+		}))
+	}
+}
+
 // wantComparison compares the members' states until the result has a text. A member that is behind
 // is not compared, but none may ever differ.
 func (c *upgrade) wantComparison(program, want string) {
@@ -102,13 +134,4 @@ func (c *upgrade) wantComparison(program, want string) {
 		}
 		return nil
 	}))
-}
-
-// skipOutsideCI skips a test that cannot run here. CI must run every test, so there the test fails.
-func skipOutsideCI(t testing.TB, format string, args ...any) {
-	t.Helper()
-	if os.Getenv("CI") == "true" {
-		t.Fatalf(format, args...)
-	}
-	t.Skipf(format, args...)
 }

@@ -1,6 +1,7 @@
 package docs
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net"
@@ -15,6 +16,7 @@ import (
 	"time"
 
 	"maelraft/internal/testcache"
+	"maelraft/scripts/compat"
 	"maelraft/scripts/rig"
 )
 
@@ -36,31 +38,30 @@ const pagesAtOnce = 4
 func TestConsoleExamples(t *testing.T) {
 	t.Parallel()
 	bin := buildProgram(t)
+	m := chosenManual(t)
 	slots := make(chan struct{}, pagesAtOnce)
 	var pages sync.WaitGroup
 	defer pages.Wait()
-	for _, file := range sourceFiles(t, root+"/docs", ".md") {
-		steps := stepsOf(parsePage(readFile(t, root, "docs", file)))
-		if !slices.ContainsFunc(steps, func(s step) bool { return s.command != "" }) {
+	for _, file := range m.pages(t) {
+		name, isInDocs := strings.CutPrefix(file, "docs/")
+		steps := stepsOf(m.read(t, file))
+		if !isInDocs || !slices.ContainsFunc(steps, func(s step) bool { return s.command != "" }) {
 			continue
 		}
 		slots <- struct{}{}
 		pages.Go(func() {
-			t.Run(file, func(t *testing.T) { replay(t, bin, steps) })
+			t.Run(name, func(t *testing.T) { m.replay(t, bin, steps) })
 			<-slots
 		})
 	}
 }
 
-func replay(t *testing.T, bin string, steps []step) {
+func (m manual) replay(t *testing.T, bin string, steps []step) {
 	if slices.ContainsFunc(steps, step.isSlow) {
 		skipUnlessFull(t)
 	}
-	r := newReader(t, bin)
-	for _, s := range steps {
-		if err := r.follow(s); err != nil {
-			t.Fatal(err)
-		}
+	if s, err := newReader(t, bin).followAll(steps); err != nil {
+		t.Fatal(err.Error() + m.advice(s.block.place))
 	}
 }
 
@@ -78,36 +79,36 @@ func buildProgram(t *testing.T) string {
 	return bin
 }
 
-// step is a command with its output, or a block that writes or changes a file.
+// step is a command of a block with its output, or a block that writes or changes a file.
 type step struct {
 	command, output string
-	file            block
+	block           block
 }
 
 // isSlow also looks into a file, which may be a script.
-func (s step) isSlow() bool { return slow.MatchString(s.command) || slow.MatchString(s.file.text) }
+func (s step) isSlow() bool { return slow.MatchString(cmp.Or(s.command, s.block.text)) }
 
 func stepsOf(p page) (steps []step) {
 	for _, b := range p.blocks {
 		if b.title != "" {
-			steps = append(steps, step{file: b})
+			steps = append(steps, step{block: b})
 		} else if b.tag == "console" {
-			steps = append(steps, commandsOf(b.text)...)
+			steps = append(steps, commandsOf(b)...)
 		}
 	}
 	return steps
 }
 
 // commandsOf splits a console block. A command goes on after a line that ends in \ or |.
-func commandsOf(text string) (steps []step) {
-	for _, part := range strings.Split("\n"+text, "\n$ ")[1:] {
+func commandsOf(b block) (steps []step) {
+	for _, part := range strings.Split("\n"+b.text, "\n$ ")[1:] {
 		lines := strings.Split(part, "\n")
 		end := 1
 		for strings.HasSuffix(lines[end-1], `\`) || strings.HasSuffix(lines[end-1], "|") {
 			end++
 		}
 		command, output := strings.Join(lines[:end], "\n"), strings.Join(lines[end:], "\n")
-		steps = append(steps, step{command: command, output: output})
+		steps = append(steps, step{command: command, output: output, block: b})
 	}
 	return steps
 }
@@ -148,10 +149,21 @@ func newReader(t *testing.T, bin string) reader {
 	}
 }
 
+// followAll returns the first step that fails, and must not. A step that may fail still runs,
+// because later ones may need its files.
+func (r reader) followAll(steps []step) (step, error) {
+	for _, s := range steps {
+		if err := r.follow(s); err != nil && !s.block.mayFail {
+			return s, err
+		}
+	}
+	return step{}, nil
+}
+
 func (r reader) follow(s step) error {
 	switch {
 	case s.command == "":
-		return r.save(s.file)
+		return r.save(s.block)
 	case onlyReads.MatchString(s.command):
 		return rig.Until(func() error { return r.run(s) })
 	}
@@ -232,5 +244,20 @@ func TestWrongExampleIsFound(t *testing.T) {
 	}
 	if len(steps) != 6 {
 		t.Errorf("got %d steps", len(steps))
+	}
+}
+
+func TestOnlyAListedExampleMayFail(t *testing.T) {
+	const wrong = "```console\n$ echo new\nold\n```\n"
+	m := manual{dir: t.TempDir()}
+	writeFile(t, filepath.Join(m.dir, "a.md"), "# First\n"+wrong+"# Second\n"+wrong, 0o644)
+	for listed, want := range map[string]string{
+		"b.md": "a.md#first", "a.md#first": "a.md#second", "a.md": "",
+	} {
+		m.breaks = compat.Breaks{listed}
+		failed, _ := newReader(t, t.TempDir()).followAll(stepsOf(m.read(t, "a.md")))
+		if failed.block.place != want {
+			t.Errorf("with a step for %s, %q fails; want %q", listed, failed.block.place, want)
+		}
 	}
 }

@@ -4,6 +4,9 @@
 // the troubleshooting page. It also replays the pages whose commands end at once. The other tests
 // take minutes and need the flag -full, which make docs-check passes.
 //
+// With the flag -release, which make compat passes, the examples are those of the latest release's
+// manual. They still run against the work tree, and names_test.go checks that manual's Go names.
+//
 // The tag of a fenced block says how it is checked:
 //
 //   - console, in docs/: a line that starts with "$ " is a command, and the lines below it are its

@@ -17,11 +17,12 @@ func TestExamplesCompile(t *testing.T) {
 	skipUnlessFull(t)
 	var compiled []string           // sources from which an excerpt may come
 	excerpts := map[string]string{} // by name
-	for _, file := range sourceFiles(t, root, ".go") {
-		compiled = append(compiled, withoutLayout(readFile(t, root, file)))
+	m := chosenManual(t)
+	for _, file := range sourceFiles(t, m.dir, ".go") {
+		compiled = append(compiled, withoutLayout(readFile(t, m.dir, file)))
 	}
-	for _, file := range sourceFiles(t, root, ".md") {
-		for i, b := range parsePage(readFile(t, root, file)).blocks {
+	for _, file := range m.pages(t) {
+		for i, b := range m.read(t, file).blocks {
 			name := fmt.Sprintf("%s#%d", file, i+1)
 			switch {
 			case b.tag != "go":
@@ -29,8 +30,8 @@ func TestExamplesCompile(t *testing.T) {
 				excerpts[name] = b.text
 			default:
 				compiled = append(compiled, withoutLayout(b.text))
-				if b.title == "" { // otherwise the page's own commands build it
-					t.Run(name, func(t *testing.T) { build(t, b.text) })
+				if b.title == "" && !b.mayFail { // with a title, the page's own commands build it
+					t.Run(name, func(t *testing.T) { m.build(t, b) })
 				}
 			}
 		}
@@ -47,13 +48,13 @@ func withoutLayout(source string) string { return strings.Join(strings.Fields(so
 
 // build compiles a program in a new module that uses this one through replace, as a user's does. It
 // returns the path of the output.
-func build(t *testing.T, source string) string {
+func (m manual) build(t *testing.T, program block) string {
 	dir := t.TempDir()
 	repository, err := filepath.Abs(root)
 	if err != nil {
 		t.Fatal(err)
 	}
-	writeFile(t, filepath.Join(dir, "main.go"), source, 0o644)
+	writeFile(t, filepath.Join(dir, "main.go"), program.text, 0o644)
 	// With the repository's checksums, the result does not depend on the checksum database.
 	sums, err := os.ReadFile(filepath.Join(repository, "go.sum"))
 	if err != nil {
@@ -69,7 +70,7 @@ func build(t *testing.T, source string) string {
 		cmd := exec.CommandContext(t.Context(), "go", args...)
 		cmd.Dir = dir
 		if out, err := cmd.CombinedOutput(); err != nil {
-			t.Fatalf("%s: %v\n%s", cmd, err, out)
+			t.Fatalf("%s: %v\n%s%s", cmd, err, out, m.advice(program.place))
 		}
 	}
 	return filepath.Join(dir, "example")

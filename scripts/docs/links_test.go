@@ -13,6 +13,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"maelraft/scripts/compat"
 )
 
 func TestLinks(t *testing.T) {
@@ -107,6 +109,18 @@ func pagesNamedIn(t *testing.T, file, source string) (names []string) {
 	return slices.Compact(names)
 }
 
+// isPageOfRelease reports whether a path leads to the same repository at a released commit. On
+// GitHub, the commit is the part of a page's URL just above the top of the repository.
+func isPageOfRelease(t *testing.T, target string) bool {
+	releases, err := compat.Releases()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return slices.ContainsFunc(releases, func(r compat.Release) bool {
+		return strings.HasPrefix(target, "../"+r.Commit+"/")
+	})
+}
+
 // checkLink returns what is wrong with a link in the file from, or "". URLs are not followed.
 func checkLink(t *testing.T, dir, from, link string) string {
 	u, err := url.Parse(link)
@@ -117,6 +131,9 @@ func checkLink(t *testing.T, dir, from, link string) string {
 		return ""
 	}
 	target := path.Join(path.Dir(from), cmp.Or(u.Path, path.Base(from)))
+	if isPageOfRelease(t, target) {
+		return ""
+	}
 	if !filepath.IsLocal(target) {
 		return "outside the repository"
 	}

@@ -73,11 +73,19 @@ func writeFile(t *testing.T, path, content string, mode fs.FileMode) {
 type page struct {
 	links   []string
 	anchors []string
+	spans   []string // the code inside its sentences
 	blocks  []block
 }
 
 // block is a fenced block. Its title, if it has one, is the name of a file.
-type block struct{ tag, title, text string }
+type block struct {
+	tag, title, text string
+	section          string // the anchor of the heading above it
+
+	// manual.read sets these.
+	place   string // its page and its section
+	mayFail bool   // docs/upgrading.md says what replaces it
+}
 
 // tagged returns the texts of the blocks that have a tag.
 func (p page) tagged(tag string) (texts []string) {
@@ -113,10 +121,15 @@ func parsePage(markdown string) page {
 			p.addHTML(node.Segments.Value(source))
 		case *ast.Heading:
 			p.addAnchor(plainText(node, source))
+		case *ast.CodeSpan:
+			p.spans = append(p.spans, plainText(node, source))
 		case *ast.FencedCodeBlock:
 			b := block{tag: string(node.Language(source)), text: string(node.Lines().Value(source))}
 			if node.Info != nil {
 				_, b.title, _ = strings.Cut(string(node.Info.Value(source)), " title=")
+			}
+			if len(p.anchors) > 0 {
+				b.section = p.anchors[len(p.anchors)-1]
 			}
 			p.blocks = append(p.blocks, b)
 		}

@@ -44,11 +44,12 @@ func requireFreePorts(t *testing.T, script string) {
 func TestREADMECommands(t *testing.T) {
 	skipUnlessFull(t)
 	t.Parallel()
-	blocks := parsePage(readFile(t, root, "README.md")).tagged("sh")
-	if len(blocks) == 0 {
+	m := chosenManual(t)
+	commands := shellCommands(m.read(t, "README.md"))
+	if commands == "" {
 		t.Fatal("README.md has no block tagged sh")
 	}
-	script := prelude + strings.Join(blocks, "") + epilogue
+	script := prelude + commands + epilogue
 	requireFreePorts(t, script)
 	ctx, cancel := context.WithTimeout(t.Context(), 15*time.Minute)
 	defer cancel()
@@ -64,8 +65,23 @@ func TestREADMECommands(t *testing.T) {
 	}
 	t.Logf("%s", out)
 	if err != nil {
-		t.Fatal(err)
+		t.Fatal(err.Error() + m.advice("README.md#SECTION"))
 	}
+}
+
+// shellCommands joins the blocks of a page that are tagged sh.
+func shellCommands(p page) string {
+	var script strings.Builder
+	for _, b := range p.blocks {
+		switch {
+		case b.tag != "sh":
+		case b.mayFail:
+			script.WriteString("set +e\n" + b.text + "set -e\n")
+		default:
+			script.WriteString(b.text)
+		}
+	}
+	return script.String()
 }
 
 // copyTree copies the sources to a new directory.

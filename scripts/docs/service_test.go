@@ -21,12 +21,13 @@ import (
 // killed.
 func TestExampleServiceSurvivesKill(t *testing.T) {
 	skipUnlessFull(t)
-	examples := parsePage(readFile(t, root, "docs/library/services.md")).tagged("go")
-	i := slices.IndexFunc(examples, func(s string) bool { return strings.Contains(s, "maelstrom.Main(") })
+	m := manual{dir: root}
+	examples := m.read(t, "docs/library/services.md").blocks
+	i := slices.IndexFunc(examples, func(b block) bool { return strings.Contains(b.text, "maelstrom.Main(") })
 	if i < 0 {
 		t.Fatal("docs/library/services.md has no program that calls maelstrom.Main")
 	}
-	program, test := build(t, examples[i]), rig.NewTest(t)
+	program, test := m.build(t, examples[i]), rig.NewTest(t)
 
 	c := startLocal(test, program)
 	c.expect(0, `{"type":"push","item":"a"}`, `{"type":"push_ok","size":1}`)

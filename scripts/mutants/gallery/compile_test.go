@@ -57,7 +57,7 @@ func (c *checker) load(dir string) *declarations {
 	if err != nil {
 		c.t.Fatal(err)
 	}
-	pkg := &declarations{map[string]*ast.File{}, typecheck.Importer(c.t, c.positions, source.Imports)}
+	pkg := &declarations{map[string]*ast.File{}, typecheck.Importer(c.t, ".", c.positions, source.Imports)}
 	for _, name := range source.GoFiles {
 		file, err := c.parse(dir, name)
 		if err != nil {

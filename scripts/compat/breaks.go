@@ -1,0 +1,88 @@
+package compat
+
+import (
+	"iter"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/yuin/goldmark"
+	"github.com/yuin/goldmark/ast"
+	"github.com/yuin/goldmark/extension"
+	table "github.com/yuin/goldmark/extension/ast"
+	"github.com/yuin/goldmark/text"
+)
+
+// Breaks lists what has stopped working since a release, and has a step in docs/upgrading.md: Go
+// names, flags, and pages or sections of that release's manual.
+type Breaks []string
+
+// Breaks returns the code in the first column of the tables under the heading "From release N".
+// root is the top of the repository.
+func (r Release) Breaks(root string) (Breaks, error) {
+	page, err := os.ReadFile(filepath.Join(root, "docs", "upgrading.md"))
+	return parseBreaks(page, "From "+r.String()), err
+}
+
+// Include reports whether a name is listed, or is a part of something that is: a field of a type, a
+// section of a page, or a flag of a command.
+func (b Breaks) Include(name string) bool {
+	return slices.ContainsFunc(b, func(listed string) bool {
+		rest, ok := strings.CutPrefix(name, listed)
+		isPart := strings.IndexAny(rest, ".# ") == 0
+		return ok && (rest == "" || isPart)
+	})
+}
+
+// HowToList returns the advice for a break that docs/upgrading.md does not list.
+func (r Release) HowToList(name string) string {
+	return "undo that, or add a row with `" + name + "` and its step under \"From " + r.String() +
+		"\" in docs/upgrading.md"
+}
+
+func parseBreaks(page []byte, heading string) (breaks Breaks) {
+	parser := goldmark.New(goldmark.WithExtensions(extension.Table)).Parser()
+	level := 0 // of the heading, while its section lasts
+	for node := range children(parser.Parse(text.NewReader(page))) {
+		switch node := node.(type) {
+		case *ast.Heading:
+			if node.Level <= level {
+				return breaks
+			}
+			if string(node.Lines().Value(page)) == heading {
+				level = node.Level
+			}
+		case *table.Table:
+			if level > 0 {
+				breaks = append(breaks, breaksInTable(node, page)...)
+			}
+		}
+	}
+	return breaks
+}
+
+func breaksInTable(t *table.Table, page []byte) (breaks Breaks) {
+	for row := range children(t) {
+		what, step := row.FirstChild(), row.LastChild()
+		if what == step || !step.HasChildren() {
+			continue
+		}
+		for node := range children(what) {
+			if code, ok := node.FirstChild().(*ast.Text); ok && node.Kind() == ast.KindCodeSpan {
+				breaks = append(breaks, string(code.Value(page)))
+			}
+		}
+	}
+	return breaks
+}
+
+func children(parent ast.Node) iter.Seq[ast.Node] {
+	return func(yield func(ast.Node) bool) {
+		for node := parent.FirstChild(); node != nil; node = node.NextSibling() {
+			if !yield(node) {
+				return
+			}
+		}
+	}
+}
