@@ -20,8 +20,9 @@ var exact = regexp.MustCompile(`^([{\[]|\d+$|Healthy|Unhealthy)`)
 // variable lists the parts of an example that may differ in a run, and what may stand in their
 // place. The first row that matches counts.
 var variable = []struct{ example, run string }{
-	{`\b` + role + `  `, role},        // in a table: which node leads
-	{`\b[0-9a-f]{8,}\b`, `[0-9a-f]+`}, // an ID, a checksum, a commit or a seed
+	{`\b` + role + `  `, role},         // in a table: which node leads
+	{`\b[0-9a-f]{8,}\b`, `[0-9a-f]+`},  // an ID, a checksum, a commit or a seed
+	{`new leaders?\b`, `new leaders?`}, // after their number
 	{quantity, quantity},
 	{numbers, numbers},
 }
@@ -110,6 +111,7 @@ func TestComparisonOfOutput(t *testing.T) {
 		{`{"type":"read_ok","value":7}`, `{"type":"read_ok","value":8}`, false},
 		{"0 s  loss\n3 s  cut", "0 s  loss\n  n0 is the new leader, in term 3\n3 s  cut", true},
 		{"0 s  loss\n3 s  cut", "0 s  loss\n  n0 has crashed\n3 s  cut", false},
+		{"Elected 1 new leader. Writes", "Elected 2 new leaders. Writes", true},
 		{"254", "255\n", false},
 		{"Healthy. Voters available: 3 of 3.", "Healthy. Voters available: 2 of 2.", false},
 	} {
