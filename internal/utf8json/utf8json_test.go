@@ -47,6 +47,30 @@ type quoted []byte
 
 func (q quoted) MarshalJSON() ([]byte, error) { return json.Marshal(string(q)) }
 
+// fixed writes an array as a string.
+type fixed [16]byte
+
+func (f fixed) MarshalJSON() ([]byte, error) { return json.Marshal(string(f[:])) }
+
+func newFixed(s string) (f fixed) {
+	if !utf8.ValidString(s) {
+		f[len(f)-1] = 0x80
+	}
+	return f
+}
+
+// aliased has the usual method that adds nothing, and both a text and binary data.
+type aliased struct {
+	Text  string
+	Data  []byte
+	cache string
+}
+
+func (a aliased) MarshalJSON() ([]byte, error) {
+	type plain aliased
+	return json.Marshal(plain(a))
+}
+
 type named struct{ Name string }
 
 // Each value is checked beside a real U+FFFD too, which must not change the result.
@@ -63,23 +87,26 @@ func FuzzCheck(f *testing.F) {
 			value     any
 			isWritten bool // s reaches the JSON as a string
 		}{
-			"string":         {s, true},
-			"pointer":        {&s, true},
-			"array":          {[2]string{1: s}, true},
-			"longer slice":   {prefixAndWhole([]string{"", s}), true},
-			"key":            {map[string]int{s: 1}, true},
-			"element":        {map[int]any{1: s}, true},
-			"field":          {named{s}, true},
-			"embedded":       {struct{ *named }{&named{s}}, true},
-			"text":           {verbatim(s), true},
-			"own JSON":       {newRing(s), true},
-			"quoted bytes":   {quoted(s), true},
-			"bytes":          {[]byte(s), false},
-			"left out":       {hiding{s, s}, false},
-			"escaping text":  {hexed(s), false},
-			"escaping JSON":  {encoded{s}, false},
-			"nil":            {map[int]any{0: nil, 1: (*ring)(nil)}, false},
-			"array of bytes": {[1]byte{0x80}, false},
+			"string":               {s, true},
+			"pointer":              {&s, true},
+			"array":                {[2]string{1: s}, true},
+			"longer slice":         {prefixAndWhole([]string{"", s}), true},
+			"key":                  {map[string]int{s: 1}, true},
+			"element":              {map[int]any{1: s}, true},
+			"field":                {named{s}, true},
+			"embedded":             {struct{ *named }{&named{s}}, true},
+			"text":                 {verbatim(s), true},
+			"own JSON":             {newRing(s), true},
+			"quoted bytes":         {quoted(s), true},
+			"quoted array":         {newFixed(s), true},
+			"own, with a real one": {aliased{Text: "\ufffd" + s}, true},
+			"own, with data":       {aliased{"\ufffd", []byte(s), s}, false},
+			"bytes":                {[]byte(s), false},
+			"left out":             {hiding{s, s}, false},
+			"escaping text":        {hexed(s), false},
+			"escaping JSON":        {encoded{s}, false},
+			"nil":                  {map[int]any{0: nil, 1: (*ring)(nil)}, false},
+			"array of bytes":       {[1]byte{0x80}, false},
 		} {
 			for _, value := range []any{c.value, []any{"\ufffd", c.value}} {
 				text, err := json.Marshal(value)
@@ -108,6 +135,17 @@ func TestBothSpellingsOfAReplacedByte(t *testing.T) {
 func TestKeyThatIsAString(t *testing.T) {
 	if utf8json.Check(map[hexed]int{"\x80": 1}, []byte(`{"\ufffd":1}`)) == nil {
 		t.Error("the key is accepted")
+	}
+}
+
+func TestUniformEscapesOnlyInAnAlteredValue(t *testing.T) {
+	for value, want := range map[string]string{
+		"a\x80": `"a\ufffd"`, "\x80\ufffd": `"\ufffd\ufffd"`, "\ufffd": "\"\ufffd\"",
+	} {
+		text, _ := json.Marshal(value)
+		if got := utf8json.Uniform(value, text); string(got) != want {
+			t.Errorf("%+q: got %s, want %s", value, got, want)
+		}
 	}
 }
 

@@ -8,9 +8,11 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"maelraft/internal/utf8json"
 )
 
-// storedResult is the JSON of a result, exactly as json.Marshal writes it into a snapshot.
+// storedResult is the JSON of a result, as it is written into a snapshot.
 type storedResult string
 
 const (
@@ -29,7 +31,7 @@ func store(result any) storedResult {
 		reason, _ := json.Marshal(err.Error())
 		return storedResult(unencodable + string(reason) + "}")
 	}
-	return storedResult(text)
+	return storedResult(utf8json.Uniform(result, text)) // replicas evict results by their size
 }
 
 // results converts between the results of a service and their stored form.

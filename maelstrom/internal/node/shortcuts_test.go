@@ -83,3 +83,10 @@ func BenchmarkResults(b *testing.B) {
 		})
 	}
 }
+
+// Replicas evict results by their size, so it must not depend on the version of Go.
+func TestStoredFormOfBytesThatAreNotUTF8(t *testing.T) {
+	if got, want := store("\x80\ufffd"), storedResult(`"\ufffd\ufffd"`); got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}
