@@ -236,50 +236,6 @@ func TestNothingIsRelayedWithoutNeed(t *testing.T) {
 	}
 }
 
-// Late replies cause no detours while the transport reports that the link works. A relayed message
-// would overtake others, be rejected and be sent again.
-func TestSlowLinkIsNoCut(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		c := startCluster(t, 10*time.Millisecond, fleet(3)...)
-		leader := c.ready()
-		slow := c.others(leader)[0]
-		time.Sleep(time.Second)
-		c.relayed()
-		c.isolate(slow, true) // no message in flight has arrived
-		for range 20 {
-			for _, id := range c.others(slow) {
-				c.send(slow, id, `{"type":"linked"}`)
-				c.send(id, slow, `{"type":"linked"}`)
-			}
-			time.Sleep(100 * time.Millisecond)
-		}
-		if relays, _ := c.relayed(); relays > 0 {
-			t.Errorf("%d relays", relays)
-		}
-	})
-}
-
-// A follower does not start an election while a long message from the leader is arriving.
-func TestLongLineIsNoSilence(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		c := startCluster(t, 10*time.Millisecond, fleet(3)...)
-		leader := c.ready()
-		others := c.others(leader)
-		c.isolate(leader, true)
-		for range 8 { // twice the election timeout
-			for _, id := range others {
-				c.send(leader, id, `{"type":"talks"}`)
-			}
-			time.Sleep(50 * time.Millisecond)
-		}
-		if s := c.status(others[0]); s.Leader != leader || s.Term != 1 {
-			t.Errorf("%q leads in term %d", s.Leader, s.Term)
-		}
-	})
-}
-
 func TestRelaysAroundAFailover(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

@@ -164,7 +164,7 @@ func TestInvalidServicesAreRejected(t *testing.T) {
 		`"peek" must be`: func(s *queue) { s.Ops["peek"] = 0 },
 	}
 	for _, typ := range []string{
-		"", "init", "error", "status", "remove", "propose", "proxy", "relay", "packed", "ended", "x_ok",
+		"", "init", "error", "status", "remove", "propose", "proxy", "relay", "packed", "x_ok",
 		"set_addresses",
 	} {
 		changes[quote(typ)+" is reserved"] = func(s *queue) { s.Ops[typ] = service.Write }

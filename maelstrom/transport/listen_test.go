@@ -17,7 +17,7 @@ func TestServeExplainsForeignAddress(t *testing.T) {
 		t.Skip("this machine can bind any address")
 	}
 	o := Options{ID: "n1", Peers: []string{"n1=" + otherMachine}, Insecure: true, DataDir: t.TempDir()}
-	err := Serve(t.Context(), o, Own{}, io.Discard)
+	err := Serve(t.Context(), o, Own{Start: failToStart}, io.Discard)
 	if err == nil || !strings.Contains(err.Error(), "add --listen 0.0.0.0:50000") {
 		t.Errorf("got %v", err)
 	}

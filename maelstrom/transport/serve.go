@@ -37,7 +37,7 @@ type Own struct {
 	// MetricsAddr is the node argument --metrics-addr, which applies unless Options has its own.
 	MetricsAddr string
 
-	// Start starts the node, which the transport then calls directly.
+	// Start starts the node, which the transport then calls directly. Only RunServer can set it.
 	Start backend.Start
 	// Lock locks the node's directory until Serve has returned, and reports whether it has a log.
 	// Serve calls it before it changes anything there. It may be nil.
@@ -59,6 +59,9 @@ func Serve(ctx context.Context, o Options, own Own, out io.Writer) error {
 	defer stdout.Close()
 	if o.Local > 0 {
 		return o.serveLocal(ctx, stdout)
+	}
+	if own.Start == nil {
+		return errors.New("transport.Serve has no node: call maelstrom.RunServer instead")
 	}
 	if o.Child {
 		ctx = runAsChild(ctx)

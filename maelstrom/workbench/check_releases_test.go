@@ -69,7 +69,7 @@ func drawForm(h *drawnHistory) string {
 	s := spelling{
 		isEDN: h.IntN(2) == 0, lacksTimes: h.IntN(2) == 0, lacksIndexes: h.IntN(2) == 0,
 	}
-	if h.IntN(3) == 0 { // older releases refuse most rare spellings, which would hide all else
+	if h.IntN(3) == 0 { // a rare spelling that is refused would hide all else
 		s.draws = h.Rand
 	}
 	switch {

@@ -47,7 +47,7 @@ func restoredCopy(
 }
 
 // With IDs in any order, a node that lags, and commands that overtake each other, no request is
-// executed twice. A replica without floors, like one of an earlier release, gets the same results.
+// executed twice. A replica without floors, as after a snapshot of release 3, gets the same results.
 func TestRetryWithoutSeenIsNeverExecutedTwice(t *testing.T) {
 	testseed.Check(t, func(t *rapid.T) {
 		answers := rapid.IntRange(1, 6).Draw(t, "answers")

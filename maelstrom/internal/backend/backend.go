@@ -93,8 +93,7 @@ type Request struct {
 	Reestimate func() time.Duration
 }
 
-// PeerEvent is an observation about a peer. Its value is the type of the message that carries it to
-// a node that runs on stdin and stdout.
+// PeerEvent is an observation about a peer.
 type PeerEvent string
 
 // The events.
@@ -120,11 +119,6 @@ const (
 	TypeRelay  = "relay"  // see package overlay
 	TypePacked = "packed" // see package stdio
 )
-
-// FrontEndTypes returns the types of peers' messages that a front end translates for the node.
-func FrontEndTypes() []string {
-	return []string{TypePacked, string(PeerEnded), string(PeerLinked), string(PeerSending)}
-}
 
 // StopTimeout is how long Close waits for a call of the service, which may only be slow.
 const StopTimeout = 10 * time.Second

@@ -110,7 +110,7 @@ func (n *Node) serveProxied(from string, message jsonl.Object) error {
 			Applied: n.Status().Applied, Forgotten: o.forgotten, Chosen: o.reply.Chosen,
 		}
 		if o.reply.IsError() {
-			reply.Final = &o.final
+			reply.Final = &o.final // even if false: release 11 may take its absence for true
 		}
 		switch {
 		case o.notServing:

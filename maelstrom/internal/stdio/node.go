@@ -86,7 +86,7 @@ func newServer(in io.Reader, out io.Writer, cfg Config) *server {
 	for _, typ := range cfg.RequestTypes {
 		s.client.Handle(typ, s.gate.handler(typ, s.handleRequest))
 	}
-	for _, typ := range append(backend.FrontEndTypes(), cfg.PeerTypes...) {
+	for _, typ := range append([]string{backend.TypePacked}, cfg.PeerTypes...) {
 		s.client.Handle(typ, s.gate.handler(typ, s.handlePeer))
 	}
 	return s
@@ -146,11 +146,6 @@ func (s *server) handlePeer(src string, body jsonl.Object) {
 	}
 	if heard == nil {
 		s.Drops.Add(drops.NotFromPeer, "src", src, "type", body.Type())
-		return
-	}
-	switch event := backend.PeerEvent(body.Type()); event {
-	case backend.PeerEnded, backend.PeerLinked, backend.PeerSending:
-		s.backend.PeerChanged(src, event)
 		return
 	}
 	heard.Store(true)

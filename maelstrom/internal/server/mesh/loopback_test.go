@@ -23,7 +23,7 @@ func TestLoopbackIsBlamedOnlyWithEvidence(t *testing.T) {
 		want   bool
 	}{
 		"the peer connects from another machine": {same, refused, true},
-		"the peer has answered":                  {same, refusedError("n2 refuses"), false},
+		"the peer has answered":                  {same, errors.New("n2 refuses"), false},
 		"a tunnel has accepted the connection":   {same, unreached(io.EOF), false},
 		"the peer is down":                       {func(l *link) { l.receiver = nil }, refused, false},
 		"the link has worked":                    {func(l *link) { l.lastGood = "[::1]:4000" }, refused, false},

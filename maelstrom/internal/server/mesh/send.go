@@ -24,11 +24,6 @@ import (
 	"maelraft/maelstrom/internal/server/limits"
 )
 
-// refusedError is the reason that a peer gives for refusing our link.
-type refusedError string
-
-func (e refusedError) Error() string { return string(e) }
-
 // enqueue queues a line for the peer, if there is a connection and its queue has capacity.
 func (l *link) enqueue(line []byte) bool {
 	switch q := l.queue.Load(); {
@@ -223,7 +218,7 @@ func (l *link) handshake(address string, conn net.Conn, in *bufio.Reader) (*hell
 	if sockets.WantsTLS(reason) {
 		return nil, sockets.ErrWantsTLS
 	}
-	err = refusedError(fmt.Sprintf("%s refuses: %s", address, bytes.TrimSpace(reason)))
+	err = fmt.Errorf("%s refuses: %s", address, bytes.TrimSpace(reason))
 	if response.StatusCode == http.StatusMisdirectedRequest {
 		return nil, unreached(err)
 	}
