@@ -25,12 +25,13 @@ func (r Release) Breaks(root string) (Breaks, error) {
 	return parseBreaks(page, "From "+r.String()), err
 }
 
-// Include reports whether a name is listed, or is a part of something that is: a field of a type, a
-// section of a page, or a flag of a command.
+// Include reports whether a name is listed, or is a part of something that is: a field of a type, or
+// a section of a page. A single word is too easily written in passing, so it never stands for all
+// names of a package.
 func (b Breaks) Include(name string) bool {
 	return slices.ContainsFunc(b, func(listed string) bool {
 		rest, ok := strings.CutPrefix(name, listed)
-		isPart := strings.IndexAny(rest, ".# ") == 0
+		isPart := strings.IndexAny(rest, ".#") == 0 && strings.Contains(listed, ".")
 		return ok && (rest == "" || isPart)
 	})
 }

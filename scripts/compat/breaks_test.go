@@ -46,11 +46,11 @@ func TestOnlyARowWithAStepListsABreak(t *testing.T) {
 }
 
 func TestBreakIncludesItsParts(t *testing.T) {
-	breaks := Breaks{"raft.Old", "--reads log", "docs/a.md", "member add"}
+	breaks := Breaks{"raft.Old", "--reads log", "docs/a.md", "serve", "driver"}
 	for name, want := range map[string]bool{
 		"raft.Old": true, "raft.Old.Field": true, "raft.Older": false, "raft": false,
-		"--reads log": true, "--reads": false, "member add --json": true,
-		"docs/a.md#section": true, "docs/b.md": false, ".other": false,
+		"--reads log": true, "--reads": false, "serve --json": false, "driver.Start": false,
+		"docs/a.md#section": true, "docs/b.md": false,
 	} {
 		if got := breaks.Include(name); got != want {
 			t.Errorf("%s: got %v", name, got)

@@ -177,37 +177,51 @@ var parameterName = regexp.MustCompile(`(\(|, )\w+ `)
 // gain a method, because the program's own types implement it.
 func describe(object types.Object) string {
 	typ := object.Type()
-	if _, isType := object.(*types.TypeName); isType {
-		typ = typ.Underlying()
+	if _, isType := object.(*types.TypeName); !isType {
+		return typeText(typ)
 	}
-	if _, isStruct := typ.(*types.Struct); isStruct {
-		return "struct"
+	var parameters string
+	if generic, ok := typ.(interface{ TypeParams() *types.TypeParamList }); ok {
+		for p := range generic.TypeParams().TypeParams() {
+			parameters += "[" + typeText(p.Constraint()) + "] "
+		}
 	}
-	return parameterName.ReplaceAllString(types.TypeString(typ, (*types.Package).Name), "$1")
+	if _, isStruct := typ.Underlying().(*types.Struct); isStruct {
+		return parameters + "struct"
+	}
+	return parameters + typeText(typ.Underlying())
+}
+
+func typeText(typ types.Type) string {
+	text := types.TypeString(typ, (*types.Package).Name)
+	text = strings.ReplaceAll(text, "chan ", "chan:") // so that it is not taken for a name
+	return parameterName.ReplaceAllString(text, "$1")
 }
 
 func TestBrokenNamesAreFound(t *testing.T) {
 	const page = "`maelraft/a` has `a.Gone`, `a.Listed`, `a.Renamed`, `a.Retyped` and `a.Machine`.\n\n" +
-		"`Options` has `Field`, `Promoted` and `Method`. See `go doc maelraft/b.Shown`.\n"
+		"`Generic`. `Options` has `Field`, `Promoted` and `Method`. See `go doc maelraft/b.Shown`.\n"
 	const released = `package a
 		func Gone()             {}
 		func Listed()           {}
 		func Hidden()           {}
 		func Renamed(n int)     {}
-		func Retyped(n int)     {}
+		func Retyped(chan int)  {}
+		type Generic[T any] struct{}
 		type Machine interface{ Apply() }
 		type base struct{ Promoted int }
 		type Options struct{ *base; Field, Unshown int }
 		func (*Options) Method() {}`
 	const changed = `package a
 		func Renamed(count int) {}
-		func Retyped(n int64)   {}
+		func Retyped(int)       {}
+		type Generic[T comparable] struct{}
 		type Machine interface{ Apply(); Close() }
 		type Options struct{ Field, Added int }`
 	module := func(a, b string) string {
 		dir := t.TempDir()
 		for name, text := range map[string]string{
-			"go.mod": "module maelraft\n", "README.md": page, "a/a.go": a, "b/b.go": "package b\n" + b,
+			"go.mod": "module maelraft\n\ngo 1.25\n", "README.md": page, "a/a.go": a, "b/b.go": "package b\n" + b,
 			"docs/develop/inner.md": "`a.Hidden`",
 		} {
 			writeFile(t, filepath.Join(dir, name), text, 0o644)
@@ -227,7 +241,7 @@ func TestBrokenNamesAreFound(t *testing.T) {
 		got = append(got, strings.Fields(problem)[0])
 	}
 	want := []string{
-		"a.Gone", "a.Machine", "a.Options.Method", "a.Options.Promoted", "a.Retyped", "b.Shown.Any",
+		"a.Generic", "a.Gone", "a.Machine", "a.Options.Method", "a.Options.Promoted", "a.Retyped", "b.Shown.Any",
 	}
 	if !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
