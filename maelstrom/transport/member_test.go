@@ -193,7 +193,8 @@ func TestConflictEndsService(t *testing.T) {
 
 func TestServeRefusesAnOwnWithoutANode(t *testing.T) {
 	o := Options{ID: "n1", Peers: []string{"n1=127.0.0.1:1"}, DataDir: t.TempDir()}
-	if err := Serve(t.Context(), o, Own{}, io.Discard); !strings.Contains(fmt.Sprint(err), "RunServer") {
+	err := Serve(t.Context(), o, Own{}, io.Discard)
+	if !strings.Contains(fmt.Sprint(err), "RunServer") {
 		t.Errorf("got %v", err)
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"maelraft/raft/core"
 )
 
-// During a rolling upgrade, a node of release 11 sends set_limit and addresses in the member "guarded".
+// A node of release 11 sends set_limit and addresses in the member "guarded".
 func TestGuardedMessageIsRead(t *testing.T) {
 	entries := []raft.Entry{{Index: 1, Command: []byte(`[{"a":1}]`)}}
 	m := raft.Message{Message: core.Message{Term: 1, Body: core.AppendRequest{Entries: entries}}}

@@ -199,8 +199,9 @@ func typeText(typ types.Type) string {
 }
 
 func TestBrokenNamesAreFound(t *testing.T) {
-	const page = "`maelraft/a` has `a.Gone`, `a.Listed`, `a.Renamed`, `a.Retyped` and `a.Machine`.\n\n" +
-		"`Generic`. `Options` has `Field`, `Promoted` and `Method`. See `go doc maelraft/b.Shown`.\n"
+	const page = "`maelraft/a` has `a.Gone`, `a.Listed`, `a.Renamed`, `a.Retyped`,\n" +
+		"`a.Machine` and `Generic`.\n\n" +
+		"`Options` has `Field`, `Promoted` and `Method`. See `go doc maelraft/b.Shown`.\n"
 	const released = `package a
 		func Gone()             {}
 		func Listed()           {}
@@ -221,7 +222,8 @@ func TestBrokenNamesAreFound(t *testing.T) {
 	module := func(a, b string) string {
 		dir := t.TempDir()
 		for name, text := range map[string]string{
-			"go.mod": "module maelraft\n\ngo 1.25\n", "README.md": page, "a/a.go": a, "b/b.go": "package b\n" + b,
+			"go.mod": "module maelraft\n\ngo 1.25\n", "README.md": page,
+			"a/a.go": a, "b/b.go": "package b\n" + b,
 			"docs/develop/inner.md": "`a.Hidden`",
 		} {
 			writeFile(t, filepath.Join(dir, name), text, 0o644)
@@ -241,7 +243,8 @@ func TestBrokenNamesAreFound(t *testing.T) {
 		got = append(got, strings.Fields(problem)[0])
 	}
 	want := []string{
-		"a.Generic", "a.Gone", "a.Machine", "a.Options.Method", "a.Options.Promoted", "a.Retyped", "b.Shown.Any",
+		"a.Generic", "a.Gone", "a.Machine", "a.Options.Method", "a.Options.Promoted",
+		"a.Retyped", "b.Shown.Any",
 	}
 	if !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)

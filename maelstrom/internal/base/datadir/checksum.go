@@ -13,8 +13,8 @@ import (
 //
 //	{"checksum":"1c2b3a49","id":"m6gkao5z",...}
 //
-// Earlier releases wrote these files without that member. Such a file is accepted only if
-// it has no unknown member, so a file with a damaged name "checksum" does not pass for one.
+// Earlier releases wrote these files without that member. Such a file is accepted only if it has no
+// unknown member, so a file with a damaged name "checksum" does not pass for one.
 
 const (
 	checksumPrefix = `{"checksum":"`
