@@ -172,6 +172,45 @@ func TestRepliesThatAProxyRelays(t *testing.T) {
 	}
 }
 
+// An error that is not final speaks only for its attempt, so the proxy waits for the other one.
+func TestRejectionWaitsForTheOtherAttempt(t *testing.T) {
+	const rejection = `"applied":1,"final":false,"body":{"type":"error","in_reply_to":0,"code":%d}`
+	for late, want := range map[string]string{
+		`"applied":1,"body":{"type":"add_ok","in_reply_to":0}`: "add_ok",
+		fmt.Sprintf(rejection, 22):                             `"code":22`,
+		fmt.Sprintf(rejection, 12):                             `"code":13`,
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			var n *Node
+			var first uint64
+			n = newCounterNode(t, "n3", func(to string, body []byte) bool {
+				var m proxyMessage
+				if _ = json.Unmarshal(body, &m); to != "n1" {
+					return false
+				}
+				const head = `{"type":"proxy_ok","number":%d,"life":1,%s}`
+				switch {
+				case m.Run == 0:
+					go receive(n, "n1", head, m.Number, `"applied":1`)
+				case first == 0:
+					first = m.Number
+				default:
+					go func() {
+						receive(n, "n1", head, m.Number, fmt.Sprintf(rejection, 22))
+						receive(n, "n1", head, first, late)
+					}()
+				}
+				return true
+			})
+			n.Start()
+			got := submit(n, "c1", 0, `{"type":"add"}`).Append(nil, nil)
+			if !strings.Contains(string(got), want) {
+				t.Errorf("after %s: got %s", late, got)
+			}
+		})
+	}
+}
+
 // An attempt that has certainly not left cannot take effect, and delays no other.
 func TestProxyWithoutALink(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
