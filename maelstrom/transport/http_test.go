@@ -130,7 +130,8 @@ func TestBusyProgram(t *testing.T) {
 
 // A node has few large requests at a time. Other large ones wait, and small ones do not.
 func TestLargeRequestsAreLimited(t *testing.T) {
-	inCluster(t, 1, nil, func(c *testCluster) {
+	slowNode := func(c *config) { c.useStub(echoing(c.name, "silence")) }
+	inCluster(t, 1, slowNode, func(c *testCluster) {
 		padded := func(kind string, size int) string {
 			return `{"type":"` + kind + `","x":"` + strings.Repeat("x", size-50) + `"}`
 		}

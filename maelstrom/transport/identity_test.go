@@ -15,6 +15,7 @@ func TestLinksCheckIdentity(t *testing.T) {
 	inCluster(t, 3, func(c *config) {
 		b.own(c, []string{"n1", "n2", "n3"})
 		if c.name == "n1" {
+			c.identity.Peers["n2"] = "id-of-n2" // or the two would share no ID, like two clusters
 			c.identity.Peers["n3"] = "another n3"
 		}
 	}, func(c *testCluster) {
