@@ -1,6 +1,7 @@
 package node
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"math"
@@ -12,6 +13,7 @@ import (
 	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/base/jsonl"
 	"maelraft/maelstrom/service"
+	"maelraft/raft"
 )
 
 func TestRepliesOfASoleMember(t *testing.T) {
@@ -253,6 +255,30 @@ func TestClosedProxyAnswersOnce(t *testing.T) {
 		atOnce := len(outcomes)
 		if time.Sleep(time.Minute); atOnce != 2 || len(outcomes) != 2 {
 			t.Errorf("%d replies at once, and %d in all", atOnce, len(outcomes))
+		}
+	})
+}
+
+// A proxy of release 11 may take an error without the field for a final one.
+func TestMemberSaysThatAnErrorIsNotFinal(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		replies := make(chan string, 1)
+		n := newTestNode(t, "n1", counterService(&counter{}), func(c *Config) {
+			c.Settings.Members = []raft.NodeID{"n1"}
+			c.Send = func(_ string, body []byte) bool {
+				if bytes.Contains(body, []byte(typeProxyOK)) {
+					replies <- string(body)
+				}
+				return true
+			}
+		})
+		n.Start()
+		time.Sleep(time.Second)
+		receive(n, "n3", `{"type":"proxy","number":1,"life":1,"patience_us":1000,"client":"c1",`+
+			`"seen":0,"body":{"msg_id":1,"type":"add","N":"no number"}}`)
+		got := <-replies
+		if !strings.Contains(got, `"code":12`) || !strings.Contains(got, `"final":false`) {
+			t.Errorf("got %s", got)
 		}
 	})
 }

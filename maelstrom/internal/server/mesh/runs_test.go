@@ -60,3 +60,15 @@ func TestNodeWithoutDataRecordsNoMove(t *testing.T) {
 		}
 	}
 }
+
+// A peer without a run has no Lineage, and would still accept the node's old directory.
+func TestOnlyAPeerWithARunRecordsAMove(t *testing.T) {
+	for run, counts := range map[string]bool{"c": true, "": false} {
+		m := storedNode(t)
+		m.move.isPending.Store(true)
+		m.recordAcceptance(&hello{name: "n2", id: "n2", identity: "id-of-n2", run: run})
+		if got := m.move.acceptedBy["n2"] != nil; got != counts {
+			t.Errorf("a peer with the run %q counts: %v", run, got)
+		}
+	}
+}
