@@ -1,5 +1,5 @@
-// Package utf8json finds the strings that json.Marshal alters. It replaces each byte that is not
-// UTF-8 by U+FFFD, so different strings become equal.
+// Package utf8json finds the strings that json.Marshal alters. That function replaces each byte
+// that is not UTF-8 by U+FFFD, so different strings become equal.
 package utf8json
 
 import (
@@ -14,8 +14,8 @@ import (
 // Go 1.27 writes a replaced byte like a real U+FFFD. Earlier versions escape only the former.
 var literal, escaped = []byte("\ufffd"), []byte(`\ufffd`)
 
-// Check returns an error if a string of a value is not UTF-8. text is the JSON of that value. It
-// only saves the inspection of the value, if it has no U+FFFD at all.
+// Check returns an error if a string of a value is not UTF-8. text is the JSON of that value. If
+// the text has no U+FFFD, nothing was replaced, and Check need not inspect the value.
 func Check(value any, text []byte) error {
 	if replacements(text) == 0 {
 		return nil
