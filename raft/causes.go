@@ -11,8 +11,8 @@ import (
 // election to a fault. No rule of Raft reads this state. docs/cluster/monitoring.md lists the
 // causes.
 //
-// The node decides on a change in two places, which state their cause: campaign and stepDown. The
-// core makes all other changes while it handles a message, so their cause is that message.
+// The node decides on a change in three places, which state their cause: campaign, stepDown and
+// advanceRecovery. The core makes all other changes for a message, so their cause is that message.
 
 type causes struct {
 	decided string // the cause of the change that the node is about to make, if it has decided one
@@ -34,12 +34,17 @@ type causes struct {
 
 const causeStart = "start of the node"
 
-// recordMessage records a message that the core is about to handle.
-func (r *replica) recordMessage(m *Message) {
+// recordSender records the sender of a message that the node is about to handle.
+func (r *replica) recordSender(m *Message) {
 	c := &r.causes
 	c.sender = m.From
 	c.isWanted = m.Wanted
 	c.lostQuorum = m.LostQuorum
+}
+
+// recordHeartbeat records a message that the core is about to handle, if it is from the leader.
+func (r *replica) recordHeartbeat(m core.Message) {
+	c := &r.causes
 	switch m.Body.(type) {
 	case core.AppendRequest, InstallSnapshot:
 		if m.Term == r.Term {

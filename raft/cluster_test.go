@@ -53,7 +53,7 @@ func newCluster(t *testing.T, size, members int, config Settings) *cluster {
 	for i := range size {
 		c.ids = append(c.ids, NodeID(fmt.Sprint("n", i+1)))
 	}
-	c.config.Members = c.ids[:members]
+	c.config.Members, c.config.Start = c.ids[:members], FirstStart
 	for _, id := range c.ids {
 		c.disks[id] = &disk{}
 		c.start(id)

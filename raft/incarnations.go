@@ -6,10 +6,10 @@ import (
 	"maelraft/raft/core"
 )
 
-// A node that has lost its storage has forgotten its vote and the entries that it acknowledged, so
-// it must not return under its ID. It can keep its name: once the old member is removed, it joins
-// as a new incarnation, such as "n3@00000000000000a7" (NodeID.WithIncarnation). The incarnation of
-// a member lasts as long as its storage, whereas Saved.Lives counts the restarts on that storage.
+// A node that has lost its storage can return under its ID only if all other voters answer it
+// (recovery.go). It can always keep its name: once the old member is removed, it joins as a new
+// incarnation, such as "n3@00000000000000a7" (NodeID.WithIncarnation). The incarnation of a member
+// lasts as long as its storage, whereas Saved.Lives counts the restarts on that storage.
 //
 // Safety needs no new rule: Raft compares whole IDs, so two incarnations are two nodes, and the
 // votes and acknowledgements of one never count for the other. The rules of this file let a

@@ -122,8 +122,17 @@ func (r *replica) isReadyFor(target *Configuration, newVoters []NodeID) bool {
 		if !isHealthy(id) {
 			return false
 		}
+		if id != r.ID && !r.hasEntryOfTerm(r.Progress(id)) {
+			return false // it may be recovering, and would give no vote (recovery.go)
+		}
 	}
 	return target.Quorum(isHealthy) // a removal must not leave too few healthy voters
+}
+
+// hasEntryOfTerm reports whether a peer is known to have an entry of the leader's term.
+func (r *replica) hasEntryOfTerm(p *core.Progress) bool {
+	term, _ := r.Log.Term(p.Match)
+	return term == r.Term
 }
 
 // isPollingVoters reports whether the change in progress has started so recently that replies for

@@ -8,8 +8,9 @@ import (
 )
 
 // A node must not start from an old copy of its storage, such as a snapshot of its virtual machine:
-// it has forgotten votes and acknowledgements, and no rule can make up for that. It also reuses a
-// range of tickets, and could take the entry of a forgotten request for the result of a new one.
+// it has forgotten votes and acknowledgements, and cannot know that. Like a node that has lost its
+// storage (recovery.go), it also reuses a range of tickets, and could take the entry of a forgotten
+// request for the result of a new one.
 //
 // So each start begins at a random place in its range, and notices the entries from another place.
 // A driver.Driver draws that place anew, whatever the seed. A node without one is deterministic,
@@ -91,8 +92,10 @@ func (r *replica) skipForgottenTickets(forgotten Ticket) {
 	if r.rollback.wasEmpty {
 		start = "restarted without its data" // a Maelstrom node matches these words
 	}
-	r.log(slog.LevelWarn, "this node has "+start+", and may have forgotten votes and "+
-		"acknowledgements: remove it from the cluster, and add an empty node")
+	if !r.hasRecoveryTerm() { // a recovery makes up for what the node has forgotten
+		r.log(slog.LevelWarn, "this node has "+start+", and may have forgotten votes and "+
+			"acknowledgements: remove it from the cluster, and add an empty node")
+	}
 	r.endProposals(ErrUnavailable, func(proposal) bool { return true })
 	r.beginTickets(uint64(max(forgotten, r.lastTicket)/ticketsPerRun) + 1)
 }

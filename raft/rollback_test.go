@@ -112,7 +112,7 @@ func TestTicketsMoveBeyondForgottenOnes(t *testing.T) {
 
 func TestNonceMovesTheTickets(t *testing.T) {
 	firstTicket := func(nonce uint64) Ticket {
-		n, err := New(Settings{ID: "n2", Members: threeVoters.Voters}, Saved{}, 0)
+		n, err := New(Settings{ID: "n2", Members: threeVoters.Voters, Start: FirstStart}, Saved{}, 0)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -181,7 +181,7 @@ func (s *scenario) begin(paper bool, args []string) error {
 		paper: paper, now: s.now, began: s.now,
 		nodes: map[NodeID]*scenarioNode{}, said: map[string]string{}, replied: map[string]string{},
 	}
-	s.config = Settings{NoThrift: true, NoEarlyCommit: true}
+	s.config = Settings{Start: FirstStart, NoThrift: true, NoEarlyCommit: true}
 	part := ""
 	for _, word := range args {
 		switch {

@@ -20,6 +20,8 @@ type Settings struct {
 	// their elections do not collide, and for each start. A driver.Driver numbers its requests at
 	// random, whatever the seed (rollback.go).
 	Seed uint64
+	// Start says what the caller knows about a node whose storage is empty.
+	Start Start
 
 	// Leases lets the leader serve reads without a round trip, and disables early commit
 	// (lease.go). The leader's setting decides, so a rolling restart can turn leases on or off.
@@ -75,6 +77,22 @@ type Settings struct {
 	Log *slog.Logger
 }
 
+// Start says whether a node has run before. It matters only if the node's storage is empty.
+type Start int
+
+const (
+	// UnknownStart makes the node ask the other voters before it votes (recovery.go). A new cluster
+	// therefore elects its first leader once all initial voters are up.
+	UnknownStart Start = iota
+	// FirstStart says that no node with this ID has run in this cluster on another storage. The node
+	// votes at once, so a majority can start a new cluster. If it is false, the cluster may lose
+	// acknowledged commands.
+	FirstStart
+	// Restart says that the node has run before. It asks as with UnknownStart, but never takes the
+	// cluster for a new one, not even if all nodes have lost their storage.
+	Restart
+)
+
 // DefaultMinElectionTimeout allows for scheduling delays on a busy machine.
 const DefaultMinElectionTimeout = 100 * time.Millisecond
 
@@ -110,6 +128,9 @@ func (s Settings) Validate() error {
 	}
 	if err := checkNodes(s.Members); err != nil {
 		return fmt.Errorf("raft: Members %w", err)
+	}
+	if s.Start < UnknownStart || s.Start > Restart {
+		return fmt.Errorf("raft: Start must be UnknownStart, FirstStart or Restart, got %d", s.Start)
 	}
 	return cmp.Or(
 		notNegative("MinElectionTimeout", s.MinElectionTimeout),

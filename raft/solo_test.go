@@ -47,7 +47,7 @@ func configFromText(index Index, text string) *Configuration {
 func newSolo(t *testing.T, id NodeID, config string, settings Settings, log ...Entry) *solo {
 	t.Helper()
 	g := configFromText(1, config)
-	settings.ID, settings.Members = id, g.Voters
+	settings.ID, settings.Members, settings.Start = id, g.Voters, FirstStart
 	s := &solo{T: t, settings: settings, now: time.Millisecond, outcomes: map[Ticket]error{}}
 	s.disk = Saved{
 		HardState: HardState{Term: 1}, LeaseFree: true,
@@ -81,6 +81,7 @@ func soloLeader(t *testing.T, config string, settings Settings) *solo {
 func soloFrom(t *testing.T, settings Settings, disk Saved) *solo {
 	t.Helper()
 	settings.ID, settings.Members, disk.LeaseFree = "n2", threeVoters.Voters, true
+	settings.Start = FirstStart
 	s := &solo{T: t, settings: settings, disk: disk, outcomes: map[Ticket]error{}}
 	s.restart()
 	return s

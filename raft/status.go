@@ -23,6 +23,9 @@ type Status struct {
 	Applied       Index         // the last entry handed to the state machine, which may lag
 	Snapshot      Index         // the last index of the newest snapshot on disk
 	Configuration Configuration // the latest in the log, committed or not
+	// Awaited are the nodes that must answer before this one can vote, or before the first election
+	// of a new cluster (recovery.go). Until a node may vote, its VotedFor is [Recovering].
+	Awaited []NodeID
 
 	RoundTrip       RoundTrip
 	MeasuredAt      time.Duration // when RoundTrip was last updated; zero if never measured

@@ -1,8 +1,8 @@
 package core
 
-// NodeID identifies a node, which the paper calls a server. A node that has lost its disk must
-// rejoin under a new ID, because it has forgotten its vote and the entries that it acknowledged.
-// The new ID may have the same name (names.go).
+// NodeID identifies a node, which the paper calls a server. A node that has lost its disk has
+// forgotten its vote and the entries that it acknowledged. Without an extension (raft/recovery.go),
+// it must rejoin under a new ID, which may have the same name (names.go).
 type NodeID string
 
 // Term is a period with at most one leader (§5.1). Term 0 is before the first election.

@@ -15,7 +15,7 @@ import (
 // One batch commits the entry for which a read waits, and offers a later snapshot.
 func TestReadInTheBatchOfAnOffer(t *testing.T) {
 	members := []raft.NodeID{"a", "b", "c"}
-	settings := raft.Settings{ID: "a", Members: members, SnapshotEntries: 2}
+	settings := raft.Settings{ID: "a", Members: members, Start: raft.FirstStart, SnapshotEntries: 2}
 	r, err := driver.NewReplica(settings, &disk{}, &counter{}, driver.Codec[int]{}, 0)
 	if err != nil {
 		t.Fatal(err)

@@ -14,7 +14,7 @@ import (
 func followerWithCommit(t *testing.T, s driver.Storage) *driver.Driver[int, int] {
 	t.Helper()
 	d := start(t, options{
-		Settings: raft.Settings{ID: "a", Members: []raft.NodeID{"b", "a", "c"}},
+		Settings: raft.Settings{ID: "a", Members: []raft.NodeID{"b", "a", "c"}, Start: raft.FirstStart},
 		Storage:  s,
 	})
 	commitNoOp(d, "b", 1)

@@ -426,7 +426,7 @@ func start(t *testing.T, o options) *driver.Driver[int, int] {
 }
 
 func TestErrorsNameTheirCause(t *testing.T) {
-	three := raft.Settings{ID: "a", Members: []raft.NodeID{"a", "b", "c"}}
+	three := raft.Settings{ID: "a", Members: []raft.NodeID{"a", "b", "c"}, Start: raft.FirstStart}
 	inBubble(t, "canceled before the call", func(t *testing.T) {
 		d := start(t, options{})
 		ctx, cancel := context.WithCancel(t.Context())

@@ -95,7 +95,7 @@ type replica = driver.Replica[int, int]
 
 func newReplica(t *testing.T, s driver.Storage, members ...raft.NodeID) *replica {
 	t.Helper()
-	settings := raft.Settings{ID: members[0], Members: members}
+	settings := raft.Settings{ID: members[0], Members: members, Start: raft.FirstStart}
 	r, err := driver.NewReplica(settings, s, &counter{}, driver.Codec[int]{}, 0)
 	if err != nil {
 		t.Fatal(err)
@@ -145,7 +145,7 @@ func TestPersistBeforeSending(t *testing.T) {
 
 // A leader's entries promise nothing about its own disk, so they need not wait for it.
 func TestLeaderSendsOnceBeforeItSyncs(t *testing.T) {
-	d, settings := &disk{}, raft.Settings{Members: []raft.NodeID{"a", "b"}, NoEarlyCommit: true}
+	d, settings := &disk{}, raft.Settings{Members: []raft.NodeID{"a", "b"}, Start: raft.FirstStart, NoEarlyCommit: true}
 	settings.ID = "a"
 	a := newStepped(t, settings, d, &counter{})
 	settings.ID = "b"
@@ -511,7 +511,7 @@ func TestBlockedFollowerHandlesMessagesFirst(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var asked atomic.Int32
 		d := start(t, options{
-			Settings: raft.Settings{ID: "a", Members: []raft.NodeID{"a", "b", "c"}, FirstElection: time.Second},
+			Settings: raft.Settings{ID: "a", Members: []raft.NodeID{"a", "b", "c"}, Start: raft.FirstStart, FirstElection: time.Second},
 			Storage:  &disk{delay: time.Second},
 			Send: func(messages []raft.Message) {
 				for _, m := range messages {

@@ -193,7 +193,7 @@ func TestSlowLeaderIsThrottled(t *testing.T) {
 // Entries that are committed meanwhile are not applied on top of it, and cause no snapshot.
 func TestNodeWaitsForRestore(t *testing.T) {
 	d, members := &disk{}, []raft.NodeID{"a", "b", "c"}
-	settings := raft.Settings{ID: "a", Members: members, SnapshotEntries: 1}
+	settings := raft.Settings{ID: "a", Members: members, Start: raft.FirstStart, SnapshotEntries: 1}
 	r, err := driver.NewReplica(settings, d, &counter{}, driver.Codec[int]{}, 0)
 	if err != nil {
 		t.Fatal(err)

@@ -98,11 +98,14 @@ func (d *Driver[C, R]) await(ctx context.Context, req *request[C, R], body C) (R
 	}
 	outcome := req.outcome
 	d.reuse(req)
-	if outcome.err != nil && hasDeadline && time.Until(deadline) <= 0 {
+	if outcome.err == nil {
+		return outcome.result, nil
+	}
+	if hasDeadline && time.Until(deadline) <= 0 {
 		// The node may notice the deadline before the context does.
 		outcome.err = withCause(outcome.err, context.DeadlineExceeded)
 	}
-	return outcome.result, outcome.err
+	return outcome.result, d.withRecovery(outcome.err)
 }
 
 // submit starts a request, and guarantees that it ends once. It reports whether the request has
@@ -191,7 +194,7 @@ func (d *Driver[C, R]) end(req *request[C, R], result R, err error) {
 // deliver hands the outcome of a request to its caller.
 func (d *Driver[C, R]) deliver(req *request[C, R], result R, err error) {
 	if !req.isAwaited() {
-		d.callBack(req.done, result, err)
+		d.callBack(req.done, result, d.withRecovery(err))
 		return
 	}
 	req.outcome = executed[R]{result, err}

@@ -119,7 +119,8 @@ func newStreamingCluster(t *testing.T, chunkTime time.Duration) *streamingCluste
 		c.disks[id] = &spooler{chunkTime: chunkTime}
 		d, err := driver.New(options{
 			Settings: raft.Settings{
-				ID: id, Members: ids, Seed: uint64(i), FirstElection: time.Millisecond,
+				Start: raft.FirstStart,
+				ID:    id, Members: ids, Seed: uint64(i), FirstElection: time.Millisecond,
 				SnapshotEntries: 10, TrailingBytes: 1, ChunkBytes: 200, StreamSnapshots: true,
 			},
 			Machine: &streamingCounter{}, Storage: c.disks[id], Send: c.send,
@@ -230,7 +231,7 @@ func TestNoSpaceForStreamedSnapshots(t *testing.T) {
 func TestSpoolGivesWayToTheLog(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &spooler{}
-		settings := raft.Settings{ID: "a", Members: []raft.NodeID{"a", "b"}, StreamSnapshots: true}
+		settings := raft.Settings{ID: "a", Members: []raft.NodeID{"a", "b"}, Start: raft.FirstStart, StreamSnapshots: true}
 		d := startMachine(t, &streamingCounter{}, options{Settings: settings, Storage: s})
 		chunk := raft.InstallSnapshot{Index: 5, Term: 1, Size: 2, Data: []byte("1")}
 		chunk.Config.Voters = settings.Members

@@ -25,7 +25,7 @@ type stepped struct {
 // takes a snapshot after the given number of entries, and frees space from 1 KiB on.
 func following(snapshotEntries int, streams bool) raft.Settings {
 	return raft.Settings{
-		ID: "a", Members: []raft.NodeID{"b", "a", "c"},
+		ID: "a", Members: []raft.NodeID{"b", "a", "c"}, Start: raft.FirstStart,
 		SnapshotEntries: snapshotEntries, SnapshotBytes: 16 << 10, StreamSnapshots: streams,
 	}
 }

@@ -190,8 +190,11 @@ func (n *Node) serve(r *request, done func(outcome)) {
 // proof that nothing has changed, so any error that is not known to mean that gets code 13.
 func failed(err error) outcome {
 	const unavailable = official.TemporarilyUnavailable
+	var recovery *driver.RecoveryError
 	switch {
 	case errors.Is(err, raft.ErrUnknown):
+	case errors.As(err, &recovery):
+		return rejected(unavailable, "not executed: "+recovery.Error())
 	case errors.Is(err, raft.ErrNotServing):
 		o := rejected(unavailable, "not executed: this node does not serve requests")
 		o.notServing = true

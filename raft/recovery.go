@@ -1,0 +1,186 @@
+package raft
+
+import (
+	"log/slog"
+	"slices"
+
+	"maelraft/raft/core"
+)
+
+// A node that starts on an empty storage may be new, or may have forgotten its votes and the
+// entries that it acknowledged. Unless Settings.Start says that it is new, it recovers in two steps
+// before it votes. DIVERGENCE.md has the argument, under "A node with an empty storage".
+//
+//  1. It asks the other voters for their terms and logs (recovery_poll.go), and ignores all other
+//     messages. It then moves to a term in which nothing that it has forgotten counts.
+//  2. It follows a leader, but neither votes nor campaigns, until its log has an entry of that term
+//     or a later one. If instead all voters have empty logs, the cluster is new, and it stops
+//     waiting.
+
+// Recovering is the vote of a node that has started on an empty storage, and may not vote yet. It
+// is stored like any vote, so a restart does not end the wait.
+const Recovering NodeID = "(recovering)"
+
+type recovery struct {
+	waits bool
+	term  Term // the term that the first step has chosen; zero until then
+	poll  poll
+	// founders are the other voters of a new cluster that may still be recovering.
+	founders []NodeID
+}
+
+// startRecovery makes a node wait if its storage is empty, or shows an unfinished recovery.
+func (r *replica) startRecovery(saved Saved) {
+	isEmpty := saved.Lives == 0 && saved.Term == 0
+	if !isEmpty && saved.VotedFor != Recovering {
+		if r.settings.Start == UnknownStart && saved.Term > 0 && r.Log.Last() == 0 {
+			r.awaitFounders() // it has found the cluster new in an earlier run
+		}
+		return
+	}
+	r.VotedFor = ""
+	if saved.Term == 0 && r.hasNothingToForget() {
+		return
+	}
+	r.recovery = recovery{waits: true, term: saved.Term, poll: newPoll(r.Config)}
+	r.markRecovery()
+	r.ElectionAt = max(r.Now, 1) // the timer starts each round of the poll
+	r.log(slog.LevelInfo, "this node has started without data, and does not vote yet")
+}
+
+// hasNothingToForget reports whether a node with an empty storage may take itself for a new one. A
+// sole initial voter has no node to ask.
+func (r *replica) hasNothingToForget() bool {
+	if r.settings.Start == UnknownStart {
+		return slices.Equal(r.Config.Voters, []NodeID{r.ID})
+	}
+	return r.settings.Start == FirstStart
+}
+
+// isRecovering reports whether the node may have forgotten a vote or an entry.
+func (r *replica) isRecovering() bool { return r.recovery.waits }
+
+// hasRecoveryTerm reports whether the node has taken the first step in this run, or resumed it.
+func (r *replica) hasRecoveryTerm() bool { return r.recovery.term > 0 }
+
+// markRecovery must follow each change of the term, which clears the vote.
+func (r *replica) markRecovery() {
+	if r.recovery.waits {
+		r.VotedFor = Recovering
+	}
+}
+
+// screenForRecovery lets the recovery act on a message before the core does. It reports whether the
+// node may go on to handle the message.
+func (r *replica) screenForRecovery(m core.Message) (proceeds bool) {
+	r.finishIfCaughtUp()
+	switch body := m.Body.(type) {
+	case RecoveryRequest:
+		r.handleRecoveryRequest(m, body)
+		return false
+	case RecoveryReply:
+		r.handleRecoveryReply(m, body)
+		return false
+	case core.VoteRequest, PreVoteRequest, PreVoteReply:
+		r.recordFounder(m.From)
+		r.askSender(m.From)
+		return !r.recovery.waits
+	}
+	r.askSender(m.From)
+	// Before the first step ends, the sender may be a leader that the node has helped to depose.
+	return !r.recovery.waits || r.hasRecoveryTerm()
+}
+
+// advanceRecovery takes the steps that the replies so far allow.
+func (r *replica) advanceRecovery() {
+	v := &r.recovery
+	if !r.hasRecoveryTerm() {
+		v.term = v.poll.safeTerm(r.ID)
+		if !r.hasRecoveryTerm() {
+			r.askVoters()
+			return
+		}
+		r.recordDecision("start of this node without data")
+		r.adoptTerm(r.ID, v.term)
+		v.poll.startRound()
+		if used := Ticket(v.poll.leader.Seq); used >= r.firstTicket {
+			r.skipForgottenTickets(used) // this leader stays, and ignores the lower ones
+		}
+	}
+	if r.mayFound() && v.poll.showsNewCluster(r.ID, v.term) {
+		r.found()
+		return
+	}
+	r.askVoters()
+}
+
+// adoptTerm makes the node a follower in a term, if that is later than its own.
+func (r *replica) adoptTerm(from NodeID, term Term) {
+	if term > r.Term {
+		r.Core.Step(core.Message{From: from, To: r.ID, Term: term, Body: core.StaleReply{}})
+		r.markRecovery()
+	}
+}
+
+// mayFound reports whether the cluster of a recovering node may still turn out to be new.
+func (r *replica) mayFound() bool {
+	if r.settings.Start == Restart {
+		return false // all nodes may have lost their data
+	}
+	return r.Log.Last() == 0 && r.recovery.poll.newest.LastIndex == 0 && r.Config.Votes(r.ID)
+}
+
+// found ends the recovery in a new cluster.
+func (r *replica) found() {
+	r.finishRecovery("the cluster is new, so this node votes")
+	r.awaitFounders()
+	r.ResetElectionTimer()
+	r.scheduleFirstPreVote()
+}
+
+// finishIfCaughtUp ends the recovery once the storage has an entry of its term, or of a later one.
+func (r *replica) finishIfCaughtUp() {
+	if !r.recovery.waits || !r.hasRecoveryTerm() {
+		return
+	}
+	if r.Log.Base > r.snapshotIndex() {
+		return // the log starts from a leader's snapshot that is not stored yet
+	}
+	if term, _ := r.Log.Term(r.Log.Durable); term >= r.recovery.term {
+		r.finishRecovery("this node has the leader's log, so it votes")
+	}
+}
+
+func (r *replica) finishRecovery(message string) {
+	r.recovery.waits = false
+	r.recovery.poll = poll{}
+	r.VotedFor = ""
+	r.log(slog.LevelInfo, message, "term", r.Term)
+}
+
+// awaitFounders keeps the node from campaigning until all other voters have finished recovering.
+func (r *replica) awaitFounders() { r.recovery.founders = except(r.Config.Voters, []NodeID{r.ID}) }
+
+// recordFounder records that a node takes part in elections, and so is not recovering.
+func (r *replica) recordFounder(id NodeID) {
+	if len(r.recovery.founders) > 0 {
+		r.recovery.founders = except(r.recovery.founders, []NodeID{id})
+	}
+}
+
+// awaitsFounders reports whether the first election of a new cluster must wait. A voter that is
+// still recovering would then find entries, and would have to wait for a second election.
+func (r *replica) awaitsFounders() bool { return len(r.recovery.founders) > 0 && r.Log.Last() == 0 }
+
+// fillRecovery sets the fields of a Status that describe the recovery.
+func (r *replica) fillRecovery(s *Status) {
+	v := &r.recovery
+	if r.awaitsFounders() {
+		s.Awaited = slices.Clone(v.founders)
+	}
+	if !r.isPolling() {
+		return
+	}
+	s.Awaited = v.poll.missing(r.ID, v.term)
+	s.Configuration.Addresses = v.poll.newest.Config.Addresses // the network needs them for the poll
+}

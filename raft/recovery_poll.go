@@ -1,0 +1,187 @@
+package raft
+
+import (
+	"errors"
+	"slices"
+
+	"maelraft/raft/core"
+)
+
+// The questions of a recovering node, and what follows from the replies (recovery.go). Every node
+// replies, in any term, even if it is recovering itself.
+
+// RecoveryRequest asks for the receiver's term and log, because the sender has an empty storage.
+type RecoveryRequest struct {
+	Nonce uint64 // differs for each start of the sender
+}
+
+// RecoveryReply is the reply to a RecoveryRequest. Its Message.Term is a part of it.
+type RecoveryReply struct {
+	Nonce     uint64 // as in the request
+	LastIndex Index
+	LastTerm  Term
+	Config    Configuration // the latest in the log
+	// NonVoter says that the sender leads, has committed Config and an entry of its term, and that
+	// the receiver has no vote in Config.
+	NonVoter bool
+	// Seq is the last sequence number that the sender has accepted from the receiver as the leader.
+	Seq uint64
+}
+
+// poll is what a recovering node has learned since it started.
+type poll struct {
+	terms  map[NodeID]Term // the highest that each node has reported
+	newest RecoveryReply   // the one with the most up-to-date log
+	// leader is the reply with NonVoter that has the highest term, which is leaderTerm.
+	leader     RecoveryReply
+	leaderTerm Term
+
+	// A round asks each voter once, and once more if a message shows that the node is up.
+	asked, prompted []NodeID
+}
+
+func newPoll(own *Configuration) poll {
+	return poll{terms: map[NodeID]Term{}, newest: RecoveryReply{Config: *own}}
+}
+
+func (p *poll) startRound() { p.asked, p.prompted = nil, nil }
+
+// record adds a reply to this start's request.
+func (p *poll) record(m core.Message, reply RecoveryReply) {
+	p.terms[m.From] = max(p.terms[m.From], m.Term)
+	isLonger := reply.LastTerm == p.newest.LastTerm && reply.LastIndex > p.newest.LastIndex
+	if reply.LastTerm > p.newest.LastTerm || isLonger {
+		p.newest = reply
+	}
+	if reply.NonVoter && m.Term > p.leaderTerm {
+		p.leader, p.leaderTerm = reply, m.Term
+	}
+}
+
+// otherVoters returns the voters of the newest configuration, except for the recovering node.
+func (p *poll) otherVoters(self NodeID) []NodeID {
+	g := &p.newest.Config
+	return except(with(g.Voters, g.Outgoing), []NodeID{self})
+}
+
+// missing returns the other voters that have not replied in the given term or a later one.
+func (p *poll) missing(self NodeID, least Term) []NodeID {
+	return slices.DeleteFunc(p.otherVoters(self), func(id NodeID) bool {
+		term, hasReplied := p.terms[id]
+		return hasReplied && term >= least
+	})
+}
+
+// safeTerm returns a term in which no forgotten vote or acknowledgement of a node counts, or zero
+// if the replies do not show one yet.
+func (p *poll) safeTerm(self NodeID) Term {
+	if p.confirmsLeader() {
+		return p.leaderTerm // this node has no vote, so it need not depose the leader
+	}
+	// Any voter may be a candidate that holds a forgotten vote, so a quorum is not enough.
+	if !p.newest.Config.Votes(self) || len(p.missing(self, 0)) > 0 {
+		return 0
+	}
+	var highest Term
+	for _, term := range p.terms {
+		highest = max(highest, term)
+	}
+	return highest + 1
+}
+
+// confirmsLeader reports whether a leader has replied with NonVoter, and had not been deposed when
+// the recovering node started.
+func (p *poll) confirmsLeader() bool {
+	return p.leaderTerm > 0 && p.leader.Config.Quorum(func(id NodeID) bool {
+		term, hasReplied := p.terms[id]
+		return hasReplied && term <= p.leaderTerm
+	})
+}
+
+// showsNewCluster reports whether voters without entries can get none from before the recovery.
+// The recovering node may have been their leader, and its entries may still be in flight. So they
+// must have reached its new term, unless all were in term 0 and so had elected no leader.
+func (p *poll) showsNewCluster(self NodeID, recoveryTerm Term) bool {
+	if recoveryTerm == 1 {
+		return len(p.missing(self, 0)) == 0
+	}
+	return len(p.missing(self, recoveryTerm)) == 0
+}
+
+// isPolling reports whether a recovering node needs further replies.
+func (r *replica) isPolling() bool {
+	return r.isRecovering() && (!r.hasRecoveryTerm() || r.mayFound())
+}
+
+// startPollRound asks all voters again, because replies may have been lost or be out of date. A
+// node that knows of no vote of its own stays silent until it has been contacted.
+func (r *replica) startPollRound() {
+	r.ResetElectionTimer()
+	r.recovery.poll.startRound()
+	if r.Config.Votes(r.ID) || len(r.recovery.poll.terms) > 0 {
+		r.advanceRecovery()
+	}
+}
+
+// askMembers takes the place of a pre-vote at a node that waits for a leader. The members learn its
+// term, and tell it if it has been removed.
+func (r *replica) askMembers() {
+	r.ResetElectionTimer()
+	r.Broadcast(RecoveryRequest{r.recoveryNonce()})
+}
+
+// askVoters asks the voters that this round has not asked yet.
+func (r *replica) askVoters() {
+	if !r.isPolling() {
+		return
+	}
+	p := &r.recovery.poll
+	for _, id := range except(p.otherVoters(r.ID), p.asked) {
+		p.asked = append(p.asked, id)
+		r.Send(id, RecoveryRequest{r.recoveryNonce()})
+	}
+}
+
+// askSender asks the sender of a message. It may have started since it was asked, or be a member
+// that the node does not know, such as a leader that is adding it.
+func (r *replica) askSender(id NodeID) {
+	p := &r.recovery.poll
+	if r.isPolling() && !slices.Contains(p.prompted, id) {
+		p.prompted = append(p.prompted, id)
+		r.Send(id, RecoveryRequest{r.recoveryNonce()})
+	}
+}
+
+// recoveryNonce is random, and differs for each run (rollback.go).
+func (r *replica) recoveryNonce() uint64 { return uint64(r.firstTicket) }
+
+func (r *replica) handleRecoveryRequest(m core.Message, request RecoveryRequest) {
+	if !r.isRecovering() || r.hasRecoveryTerm() {
+		r.adoptTerm(m.From, m.Term)
+	}
+	// The question precedes the reply, so that nodes which start together all report term 0.
+	r.askSender(m.From)
+	r.Send(m.From, RecoveryReply{
+		Nonce: request.Nonce, LastIndex: r.Log.Last(), LastTerm: r.Log.LastTerm(), Config: *r.Config,
+		NonVoter: r.hasCommittedConfig() && !r.Config.Votes(m.From), Seq: r.lastAccepted(m.From),
+	})
+}
+
+func (r *replica) handleRecoveryReply(m core.Message, reply RecoveryReply) {
+	if !r.isPolling() || reply.Nonce != r.recoveryNonce() {
+		return
+	}
+	r.recovery.poll.record(m, reply)
+	r.advanceRecovery()
+}
+
+// checkRecoveryReply refuses a reply that describes no log of a correct node.
+func checkRecoveryReply(reply RecoveryReply, term Term) error {
+	if (reply.LastIndex == 0) != (reply.LastTerm == 0) || reply.LastTerm > term {
+		return errors.New("invalid end of the log")
+	}
+	if reply.Seq > maxNumber {
+		return errors.New("invalid sequence number")
+	}
+	return validate(&reply.Config)
+}
