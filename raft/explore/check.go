@@ -16,6 +16,20 @@ type history struct {
 	commitIn  []raft.Term // the term of the node that was first to commit the entry
 	// known is the set of writes that clients have observed, by an acknowledgement or a read.
 	known set
+	lost  []lostLog
+}
+
+// lostLog is the log that a node had when it was wiped.
+type lostLog struct {
+	of      raft.NodeID
+	entries []raft.Entry
+}
+
+// hasStored reports whether a node has an entry, or had it when it was wiped.
+func (w *world) hasStored(id raft.NodeID, e raft.Entry) bool {
+	isIn := func(log []raft.Entry) bool { return int(e.Index) <= len(log) && same(log[e.Index-1], e) }
+	wasLost := func(l lostLog) bool { return l.of == id && isIn(l.entries) }
+	return isIn(w.members[number(id)].view.Log) || slices.ContainsFunc(w.history.lost, wasLost)
 }
 
 // same reports whether two entries are equal. Configurations are compared by pointer, because the
@@ -51,7 +65,8 @@ func (w *world) recordOutcome(m *member, o raft.Outcome) error {
 // the history.
 func (w *world) check(i int, before raft.View) error {
 	v, id := &w.members[i].view, name(i)
-	changedVote := v.Term == before.Term && before.VotedFor != "" && v.VotedFor != before.VotedFor
+	hasVoted := before.VotedFor != "" && before.VotedFor != raft.Recovering
+	changedVote := v.Term == before.Term && hasVoted && v.VotedFor != before.VotedFor
 	if v.Term < before.Term || changedVote {
 		return fmt.Errorf("%s went back from %+v to %+v", id, before.HardState, v.HardState)
 	}
@@ -86,10 +101,7 @@ func (w *world) checkCommits(id raft.NodeID, v *raft.View, config raft.Index) er
 			continue
 		}
 		h.committed, h.commitIn = append(h.committed, e), append(h.commitIn, v.Term)
-		durable := func(id raft.NodeID) bool {
-			log := w.members[number(id)].view.Log
-			return n < len(log) && same(log[n], e)
-		}
+		durable := func(id raft.NodeID) bool { return w.hasStored(id, e) }
 		isEnough := func(g *raft.Configuration) bool {
 			return g.Index >= config && oracle.IsQuorum(g, durable)
 		}

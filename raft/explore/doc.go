@@ -5,9 +5,9 @@
 // The search is breadth-first (explore.go), so a violation comes with a shortest path to it. A
 // state (world.go) consists of the nodes, the messages in flight, and a history of leaders,
 // committed entries and client replies (check.go). A step delivers any message, fires any node's
-// election timer, submits a write or read, crashes a node or advances time. A leader may also send
-// heartbeats, or receive a transfer or membership change. Equal states are visited once; clone.go
-// copies and fingerprints them.
+// election timer, submits a write or read, crashes or wipes a node, or advances time. A leader may
+// also send heartbeats, or receive a transfer or membership change. Equal states are visited once;
+// clone.go copies and fingerprints them.
 //
 // Each test starts from a scripted prefix, such as Figure 8 of the paper. `make explore STATES=N`
 // sets the limit per search.
@@ -28,7 +28,7 @@
 //     is never delivered counts as lost. No message is delivered twice.
 //   - A message with a lower term than its receiver's is dropped, because the reply would carry
 //     only the term. Refused votes and NotMember messages are dropped too, and the outcomes of
-//     admin requests are ignored.
+//     admin requests are ignored. The messages of a recovery count in any term.
 //   - Logs are too short for snapshots.
 //   - Membership changes involve only the initial members, because catching up a new node takes
 //     more messages than a search can follow.

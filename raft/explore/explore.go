@@ -11,15 +11,17 @@ import (
 
 // Bounds configures and limits a search.
 type Bounds struct {
-	Nodes       int
-	EarlyCommit bool
-	Leases      bool
-	LongWrites  bool // each write fills a whole append message
+	Nodes        int
+	EarlyCommit  bool
+	Leases       bool
+	LongWrites   bool // each write fills a whole append message
+	UnknownStart bool // the nodes do not know that their cluster is new
 
 	Terms      raft.Term // the highest term in which a node campaigns
 	Writes     int
 	Reads      int
 	Crashes    int
+	Wipes      int // a node is wiped only while no other has to recover from a wipe
 	Heartbeats int
 	Transfers  int
 	// Changes are the membership changes that leaders may receive, in order. All nodes are initial

@@ -36,6 +36,7 @@ type set uint64
 type incarnation struct {
 	node    *raft.Node
 	disk    raft.Saved
+	start   raft.Start
 	state   set
 	waiting []request
 }
@@ -70,7 +71,7 @@ type world struct {
 }
 
 // used counts the bounded steps taken so far.
-type used struct{ writes, reads, crashes, heartbeats, ticks, transfers, changes int }
+type used struct{ writes, reads, crashes, wipes, heartbeats, ticks, transfers, changes int }
 
 // kind is what a step does.
 type kind int
@@ -82,6 +83,7 @@ const (
 	write
 	read
 	crash
+	wipe
 	tick
 	transfer
 	change
@@ -108,7 +110,7 @@ func (s step) String() string {
 	return fmt.Sprintf("%s %s", who, map[kind]string{
 		timeOut: "times out and stands for election", heartbeat: "sends heartbeats",
 		write: "is asked to write", read: "is asked to read", crash: "crashes and starts again",
-		change: "is asked for another membership",
+		wipe: "loses its disk and starts again", change: "is asked for another membership",
 	}[s.kind])
 }
 
@@ -143,9 +145,13 @@ func number(id raft.NodeID) int { return int(id[1] - '1') }
 // newWorld returns the initial state of a cluster.
 func newWorld(b *Bounds) (*world, error) {
 	w := &world{bounds: b, history: &history{leaders: map[raft.Term]raft.NodeID{}}}
+	start := raft.FirstStart
+	if b.UnknownStart {
+		start = raft.UnknownStart
+	}
 	for i := range b.Nodes {
 		w.members = append(w.members, &member{})
-		if err := w.start(i, raft.Saved{}); err != nil {
+		if err := w.start(i, raft.Saved{}, start); err != nil {
 			return nil, err
 		}
 		w.members[i].refresh(startTime, 0)
@@ -159,11 +165,12 @@ func newWorld(b *Bounds) (*world, error) {
 }
 
 // start starts a new incarnation of a member.
-func (w *world) start(i int, saved raft.Saved) error {
+func (w *world) start(i int, saved raft.Saved, start raft.Start) error {
 	b := w.bounds
 	settings := raft.Settings{
 		ID: name(i), MinElectionTimeout: timeout, MaxElectionTimeout: timeout, Heartbeat: timeout / 2,
 		Leases: b.Leases, NoEarlyCommit: !b.EarlyCommit, NoThrift: true,
+		Start: start, Seed: uint64(w.used.wipes),
 	}
 	for j := range b.Nodes {
 		settings.Members = append(settings.Members, name(j))
@@ -172,7 +179,7 @@ func (w *world) start(i int, saved raft.Saved) error {
 	if err != nil {
 		return err
 	}
-	w.members[i].incarnation = &incarnation{node: n, disk: saved}
+	w.members[i].incarnation = &incarnation{node: n, disk: saved, start: start}
 	return nil
 }
 
@@ -248,9 +255,31 @@ func (w *world) take(m *member, s step) error {
 		return w.submitChange(s.node, w.bounds.Changes[used.changes-1])
 	case crash:
 		used.crashes++
-		return w.start(s.node, m.disk)
+		return w.start(s.node, m.disk, m.start)
+	case wipe:
+		used.wipes++
+		return w.wipe(s.node)
 	}
 	return nil
+}
+
+// wipe restarts a member on an empty disk, and lets it ask the other voters.
+func (w *world) wipe(i int) error {
+	m := w.members[i]
+	w.history.lost = append(w.history.lost, lostLog{name(i), m.view.Log})
+	if err := w.start(i, raft.Saved{}, raft.UnknownStart); err != nil {
+		return err
+	}
+	m.view = m.node.View() // its term may go back
+	campaign(m.node, w.clock(i))
+	return nil
+}
+
+// mayWipe reports whether no other member is recovering from a wipe.
+func (w *world) mayWipe(i int) bool {
+	return !slices.ContainsFunc(w.history.lost, func(l lostLog) bool {
+		return l.of != name(i) && w.members[number(l.of)].view.VotedFor == raft.Recovering
+	})
 }
 
 // submitChange sends an admin request to a leader as if another node had forwarded it. The sequence
@@ -381,6 +410,10 @@ func (w *world) lost(p envelope) bool {
 		return p.Term <= v.Term
 	case raft.NotMember:
 		return true
+	case raft.RecoveryRequest:
+		return false // it is answered in any term
+	case raft.RecoveryReply:
+		return v.VotedFor != raft.Recovering
 	}
 	return p.Term < v.Term
 }
@@ -423,6 +456,7 @@ func (w *world) steps() []step {
 		may(write, used.writes < b.Writes)
 		may(read, used.reads < b.Reads)
 		may(crash, used.crashes < b.Crashes)
+		may(wipe, used.wipes < b.Wipes && w.mayWipe(i))
 		may(heartbeat, leads && used.heartbeats < b.Heartbeats)
 		may(change, leads && used.changes < len(b.Changes))
 		for to := range w.members {

@@ -48,6 +48,7 @@ type Cluster[C, R any] struct {
 	diskRNG     *rand.Rand // draws disk faults
 	addressRNG  *rand.Rand // draws addresses; nil if changes have none
 	busy        *rand.Rand // draws the delays of the Busy fault; nil if it is off
+	afterWipe   raft.Start // raft.UnknownStart, unless a test turns the recovery off
 	mixed       *mixer     // nil if all nodes have the same settings
 	overlap     overlap
 	stalls      stalls
@@ -71,9 +72,11 @@ type Cluster[C, R any] struct {
 // member is a simulated machine. Its disk and clock outlive each incarnation of its node.
 type member[C, R any] struct {
 	id          raft.NodeID
-	seed        uint64 // the same in every incarnation: safety must not rely on a fresh seed
+	seed        uint64     // the same until a wipe: safety must not rely on a fresh seed
+	start       raft.Start // FirstStart until the node is wiped
 	disk        Disk
-	full        bool // the disk is full
+	lostDisks   []raft.Saved // what the node had when it was wiped
+	full        bool         // the disk is full
 	clock       clock
 	node        *raft.Node // nil while crashed
 	replica     *driver.Replica[C, R]
@@ -113,8 +116,8 @@ type Outcome[R any] struct {
 }
 
 // New returns a cluster of nodes n1, n2, ..., each with its own state machine. The nodes share the
-// settings, except that New fills in ID and Seed. If Members is empty, all nodes are voters.
-// Without a codec, commands are encoded as JSON.
+// settings, except that New fills in ID, Seed and Start. If Members is empty, all nodes are
+// voters. Without a codec, commands are encoded as JSON.
 func New[C, R any](
 	seed uint64, nodes int, settings raft.Settings, machine func() driver.StateMachine[C, R], codec ...driver.Codec[C],
 ) *Cluster[C, R] {
@@ -158,8 +161,15 @@ func NewOn[C, R any](
 
 // addNode starts a node on a new disk.
 func (c *Cluster[C, R]) addNode(id raft.NodeID) {
-	m := &member[C, R]{id: id, seed: c.rng.Uint64(), clock: clock{rate: 1}}
-	m.disk = c.newDisk(id, Hazards{
+	m := &member[C, R]{id: id, seed: c.rng.Uint64(), start: raft.FirstStart, clock: clock{rate: 1}}
+	c.replaceDisk(m)
+	c.nodes[id] = m
+	c.Restart(id)
+}
+
+// replaceDisk gives a node an empty disk.
+func (c *Cluster[C, R]) replaceDisk(m *member[C, R]) {
+	m.disk = c.newDisk(m.id, Hazards{
 		Rand: c.diskRNG,
 		Crash: func() bool {
 			m.crashed = m.crashed || c.diskRNG.Float64() < c.Crashes
@@ -168,8 +178,6 @@ func (c *Cluster[C, R]) addNode(id raft.NodeID) {
 		SyncFails: func() bool { return c.diskRNG.Float64() < c.SyncErrors },
 		Kill:      func() { m.crashed = true },
 	})
-	c.nodes[id] = m
-	c.Restart(id)
 }
 
 // member returns the node that the user has named. It panics if there is none.
@@ -373,7 +381,7 @@ func (c *Cluster[C, R]) Restart(id raft.NodeID) {
 // start builds a node from its disk. That calls the state machine, so it is a turn of the node.
 func (c *Cluster[C, R]) start(m *member[C, R]) {
 	id, settings := m.id, c.settings
-	settings.ID, settings.Seed = id, m.seed
+	settings.ID, settings.Seed, settings.Start = id, m.seed, m.start
 	if settings.Log != nil {
 		settings.Log = settings.Log.With("node", id) // as package driver does
 	}

@@ -18,3 +18,6 @@ func (c *Cluster[C, R]) DrawTarget(rng *rand.Rand) raft.NodeID { return c.drawTa
 func (c *Cluster[C, R]) LocalTime(id raft.NodeID) time.Duration {
 	return c.member(id).clock.localTime(c.now)
 }
+
+// StartAfterWipes sets what a wiped node is told about its start.
+func (c *Cluster[C, R]) StartAfterWipes(start raft.Start) { c.afterWipe = start }

@@ -140,6 +140,10 @@ func (c *Cluster[C, R]) monotonic(m *member[C, R], v raft.View) {
 // oneVotePerTerm checks that a node never changes or withdraws its vote in a term, even across
 // crashes (§5.2).
 func (c *Cluster[C, R]) oneVotePerTerm(m *member[C, R], v raft.View) {
+	hasForgotten := v.VotedFor == "" && len(m.lostDisks) > 0
+	if hasForgotten || v.VotedFor == raft.Recovering {
+		return // only a second vote would be wrong
+	}
 	key := vote{m.id, v.Term}
 	old, ok := c.known.votes[key]
 	if ok && old != v.VotedFor {
@@ -270,7 +274,7 @@ func (c *Cluster[C, R]) committedOnAQuorum(m *member[C, R], v raft.View) {
 }
 
 // checkQuorumDurability checks that all committed entries are on the disks of a quorum, even after
-// crashes. By log matching, it is enough to check the last one.
+// crashes. A wiped disk counts. By log matching, it is enough to check the last entry.
 func (c *Cluster[C, R]) checkQuorumDurability() {
 	if len(c.known.committed) == 0 {
 		return
@@ -278,7 +282,7 @@ func (c *Cluster[C, R]) checkQuorumDurability() {
 	last := c.known.committed[len(c.known.committed)-1]
 	var durable []raft.NodeID
 	for _, id := range c.IDs {
-		if has(c.nodes[id].durable(), last.Index, last.Term) {
+		if c.nodes[id].hasStored(last) {
 			durable = append(durable, id)
 		}
 	}

@@ -93,6 +93,9 @@ func (c *Cluster[C, R]) Weather(s Swarm) {
 	if s.Faults.has(Members) {
 		c.reuseNames(s)
 	}
+	if s.Faults.has(Wipes) {
+		c.startWipes(s)
+	}
 }
 
 // strand requests an admin change of one node, and then partitions that node and the leader from

@@ -11,10 +11,16 @@ import (
 // checkReceiver checks what a message has done to its receiver.
 func (c *Cluster[C, R]) checkReceiver(m raft.Message, before *raft.View, after *raft.Status) {
 	_, isAppend := m.Body.(core.AppendRequest)
+	_, isRecoveryReply := m.Body.(raft.RecoveryReply)
+	isAsking := before.Term == 0 && before.VotedFor == raft.Recovering
 	var rule string
 	switch {
-	case after.Failed:
+	case after.Failed || isRecoveryReply:
 		return
+	case isAsking && haveSameState(&before.Status, after):
+		return
+	case isAsking:
+		rule = "a node that asks for the terms ignores other messages"
 	case m.Term < before.Term && !haveSameState(&before.Status, after):
 		rule = "an earlier term changes nothing"
 	case isAppend && m.Term >= before.Term && (after.Term != m.Term || after.Leader != m.From):
@@ -31,7 +37,9 @@ func (c *Cluster[C, R]) checkReceiver(m raft.Message, before *raft.View, after *
 // haveSameState compares the role and the state of Figure 2.
 func haveSameState(a, b *raft.Status) bool {
 	haveSameLog := a.Last == b.Last && a.LastTerm == b.LastTerm && a.Commit == b.Commit
-	return haveSameLog && a.HardState == b.HardState && a.Role == b.Role
+	hasRecovered := a.VotedFor == raft.Recovering && b.VotedFor == ""
+	haveSameVote := a.VotedFor == b.VotedFor || hasRecovered
+	return haveSameLog && a.Term == b.Term && haveSameVote && a.Role == b.Role
 }
 
 // isCutShort reports whether a log has become a proper prefix of what it was. After a conflict, it

@@ -11,9 +11,9 @@ import (
 )
 
 // Faults is a set of fault kinds.
-type Faults uint
+type Faults uint64
 
-// The fault kinds. They use all bits that Faults has on a 32-bit system.
+// The fault kinds.
 const (
 	Loss        Faults = 1 << iota // messages are lost
 	Duplicates                     // messages arrive twice
@@ -47,15 +47,16 @@ const (
 	Stalls                         // state machines stop for seconds, also in a restore
 	Maintenance                    // nodes shut down gracefully, or take early snapshots
 	Rejoins                        // a node is removed and added again, and its messages are late
+	Wipes                          // a minority loses its disks; no set below contains this kind
 )
 
 var faultNames = strings.Fields(`loss duplicates reorder spikes oneway bridge ring minority majority leak pauses torn kills killall
 	diskfull syncerrors drift stops wreckage transfers members replays busy mixed strandings rumours
-	delays thin slowdisks stalls maintenance rejoins`)
+	delays thin slowdisks stalls maintenance rejoins wipes`)
 
 // Sets of fault kinds. Their values are part of the API, so a further kind needs a further set.
 const (
-	// AllFaults is the set that Draw chooses from: all kinds but those of the next two sets.
+	// AllFaults is the set that Draw chooses from: all kinds before those of the next two sets.
 	AllFaults = Delays - 1
 	// SlowFaults are the kinds that make a node slow. DrawFrom can choose from them too.
 	SlowFaults = Delays | Thin | SlowDisks
@@ -68,7 +69,7 @@ const (
 func (f Faults) String() string {
 	var names []string
 	for _, one := range f.each() {
-		names = append(names, faultNames[bits.TrailingZeros(uint(one))])
+		names = append(names, faultNames[bits.TrailingZeros64(uint64(one))])
 	}
 	return strings.Join(names, ",")
 }
@@ -134,6 +135,7 @@ const (
 	streamMixed
 	streamNames
 	streamStalls
+	streamWipes
 )
 
 // Draw returns the fault configuration of a seed, with a random subset of AllFaults. The faults in
