@@ -31,6 +31,7 @@ type swarmProcess struct {
 	life            context.Context // a killed process changes no file, and sends nothing
 	kill, terminate context.CancelFunc
 	ended           chan struct{}
+	startKind       backend.Start
 	pausedUntil     atomicDuration
 	mayFail         atomic.Bool // its disk returns an error
 
@@ -50,6 +51,10 @@ func (s *swarm) start(name string, fs *simfs.FS, r *swarmRand) {
 	p.disk = &swarmDisk{p: p, fs: fs}
 	fs.Reopen()
 	fs.Fault = p.disk.fault
+	p.startKind = backend.FirstStart
+	if _, hasRun := s.processes.Load(name); hasRun && !s.Served {
+		p.startKind = backend.Restart
+	}
 	ids, _ := json.Marshal(s.names)
 	p.enqueue("init", fmt.Appendf(nil,
 		`{"type":"init","msg_id":1,"node_id":%q,"node_ids":%s}`, name, ids))
@@ -83,6 +88,7 @@ func (p *swarmProcess) serve(signal context.Context, a app) {
 	err := stdio.Run(signal, p, p, stdio.Config{
 		RequestTypes: a.service.RequestTypes(), PeerTypes: overlay.PeerTypes(), Drops: counter, Log: log,
 		Start: func(c backend.Cluster) (backend.Backend, error) {
+			c.Start = p.startKind
 			if p.Served {
 				c.SendFrame = p.sendFrame
 				c.MembersChanged = func(backend.Position, []backend.Member) {}

@@ -3,6 +3,7 @@ package systemtest
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strconv"
 	"time"
 
@@ -132,12 +133,19 @@ func (n *network) init() {
 	}
 }
 
-// initNode tells a node its name, and those of all nodes.
+// initNode tells a node its name, and those of all nodes. As under Maelstrom, the numbers of the
+// message and of its client are low at a node's first start, and high at a restart.
 func (n *network) initNode(id string, ids []string) {
+	number := 0
+	if slices.Contains(n.inits, id) {
+		number = 100 + len(n.inits)
+	}
+	n.inits = append(n.inits, id)
+	client := fmt.Sprint("c", number)
+	reply := n.expect(client, 1)
 	list, _ := json.Marshal(ids)
-	n.inits++
-	members := fmt.Sprintf(`"node_id":%q,"node_ids":%s`, id, list)
-	reply := n.startAs(fmt.Sprint("c", 100+n.inits), 1, id, "init", members)
+	body := fmt.Sprintf(`{"type":"init","msg_id":1,"node_id":%q,"node_ids":%s}`, id, list)
+	n.line(id, fmt.Sprintf(`{"id":%d,"src":%q,"dest":%q,"body":%s}`, number, client, id, body))
 	if got := n.await(reply, 10*time.Second); got != "init_ok" {
 		n.t.Fatalf("init at %s: %s", id, got)
 	}

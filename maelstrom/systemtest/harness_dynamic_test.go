@@ -97,6 +97,7 @@ func (c *dynamicCluster) viewOf(name, incarnation string) backend.Cluster {
 	}
 	return backend.Cluster{
 		ID: name, Incarnation: incarnation, Nodes: nodes, Voters: 3,
+		Start: backend.FirstStart, // as under serve
 		Send: func(to string, body []byte) bool {
 			return send(to, body, jsonl.Peek(body, "to_id") != nil)
 		},

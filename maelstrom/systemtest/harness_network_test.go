@@ -31,8 +31,8 @@ type network struct {
 	relays  int                      // messages between nodes that are relays, cut or not
 	detours int                      // those of them that do not go straight from end to end
 	lastID  atomic.Int64
-	asked   int // by serves
-	inits   int
+	asked   int      // by serves
+	inits   []string // the node of each init
 	// busy is extra time for each reply: none in virtual time, and much for real processes on a
 	// shared machine.
 	busy time.Duration

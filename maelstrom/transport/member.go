@@ -201,6 +201,7 @@ func (m *member) runNode(ctx context.Context, up func()) error {
 		ID: m.name, Nodes: m.nodes, Send: m.mesh.Send, SendFrame: m.mesh.SendFrame,
 		Incarnation: m.incarnation, MembersChanged: m.mesh.SetMembers,
 		LostEntries: m.mesh.StopForLostEntries, CannotJoin: m.cannotJoin,
+		Start: backend.FirstStart, // the mesh rejects a known node that has lost its data
 	}
 	if m.bootstrap {
 		err := m.beginRunEarly()

@@ -38,7 +38,7 @@ type Own struct {
 	MetricsAddr string
 
 	// Start starts the node, which the transport then calls directly. Only RunServer can set it.
-	Start backend.Start
+	Start backend.Starter
 	// Lock locks the node's directory until Serve has returned, and reports whether it has a log.
 	// Serve calls it before it changes anything there. It may be nil.
 	Lock func() (hasLog bool, err error)

@@ -17,8 +17,21 @@ const (
 	MaxName = 256
 )
 
-// Start starts a Backend once the front end knows its cluster.
-type Start func(Cluster) (Backend, error)
+// Starter starts a Backend once the front end knows its cluster.
+type Starter func(Cluster) (Backend, error)
+
+// Start says whether a node has run before in its cluster. A node with an empty storage cannot tell
+// by itself whether it is new or has lost its data.
+type Start int
+
+const (
+	// UnknownStart means that the front end cannot tell.
+	UnknownStart Start = iota
+	// FirstStart means that the node is new if its storage is empty.
+	FirstStart
+	// Restart means that the node has run before.
+	Restart
+)
 
 // Cluster tells a Backend who it is, and how to reach its peers.
 type Cluster struct {
@@ -31,6 +44,8 @@ type Cluster struct {
 	Nodes []string
 	// Voters is the number of initial voters, or 0 if the front end does not know it.
 	Voters int
+	// Start is what the front end knows of earlier runs of this node.
+	Start Start
 	// Send hands a message body, JSON on one line, to the network. It does not block, and does not
 	// keep body. The result false means that the message has certainly not left this node.
 	Send func(to string, body []byte) bool

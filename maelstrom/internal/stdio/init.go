@@ -36,7 +36,7 @@ func (s *server) handleInit() error {
 		}
 	}
 	node, err := s.Start(backend.Cluster{
-		ID: s.client.ID(), Nodes: s.client.NodeIDs(), Send: s.sendToPeer,
+		ID: s.client.ID(), Nodes: s.client.NodeIDs(), Start: s.start, Send: s.sendToPeer,
 	})
 	if err == nil {
 		s.backend = node
@@ -102,6 +102,7 @@ func (g *gate) beginInit(m jsonl.Message) {
 		g.server.Drops.Add(drops.BadInit, "error", err)
 		return
 	}
+	g.server.start = classifyStart(m, len(body.NodeIDs))
 	g.pass(line)
 	g.inInit = true
 }

@@ -45,7 +45,7 @@ const (
 type Config struct {
 	// Start starts the node at the first valid init. An error that wraps ErrInvalidCluster drops
 	// that init; any other error ends Run.
-	Start backend.Start
+	Start backend.Starter
 	// RequestTypes and PeerTypes are the types of the messages for Submit and for Receive.
 	RequestTypes, PeerTypes []string
 	Drops                   *drops.Counter
@@ -62,6 +62,7 @@ type server struct {
 	// These are set by init, which the gate orders before all other handlers.
 	peers  map[string]*atomic.Bool // true once the peer has been heard
 	initAt time.Time
+	start  backend.Start
 
 	mu       sync.Mutex // held to start and to stop the backend
 	backend  backend.Backend

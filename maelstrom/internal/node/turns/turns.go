@@ -106,7 +106,7 @@ func (s *server) handle(input jsonl.Object) error {
 	reply := func(r backend.Reply) { s.send(src, r.Append(nil, strconv.AppendInt(nil, id, 10))) }
 	switch {
 	case body.Type() == "init":
-		if err := s.start(body); err != nil {
+		if err := s.start(src, body); err != nil {
 			return err
 		}
 		reply(backend.OKValue("init", "virtual_time", "true"))
@@ -120,7 +120,10 @@ func (s *server) handle(input jsonl.Object) error {
 	return nil
 }
 
-func (s *server) start(body jsonl.Object) (err error) {
+// firstClient sends the first init to every node. Each restart has a client of its own.
+const firstClient = "c0"
+
+func (s *server) start(client string, body jsonl.Object) (err error) {
 	var init struct {
 		ID      string                `json:"node_id"`
 		Nodes   []string              `json:"node_ids"`
@@ -129,9 +132,13 @@ func (s *server) start(body jsonl.Object) (err error) {
 	if err := json.Unmarshal(body.Text(), &init); err != nil {
 		return fmt.Errorf("invalid init: %w", err)
 	}
+	start := backend.Restart
+	if client == firstClient {
+		start = backend.FirstStart
+	}
 	s.id = init.ID
 	s.node, err = s.Start(Init{
-		Cluster: backend.Cluster{ID: init.ID, Nodes: init.Nodes, Send: s.send},
+		Cluster: backend.Cluster{ID: init.ID, Nodes: init.Nodes, Start: start, Send: s.send},
 		Seed:    init.Virtual.Seed, Now: s.now,
 		Log: slog.New(slog.NewTextHandler(s.Stderr, &slog.HandlerOptions{
 			Level: s.LogLevel, ReplaceAttr: s.withVirtualTime,
