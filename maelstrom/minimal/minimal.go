@@ -32,6 +32,7 @@
 package minimal
 
 import (
+	"bufio"
 	"bytes"
 	cryptorand "crypto/rand"
 	"encoding/json"
@@ -59,7 +60,7 @@ const (
 
 // Command is the command line of `maelraft minimal`.
 type Command struct {
-	DataDir string `help:"Directory for the term, vote and log, which nodes may share. Without it, the node must not be restarted." placeholder:"DIR"`
+	DataDir string `help:"Directory for the term, vote and log, which nodes may share. Without it, the node refuses a restart." placeholder:"DIR"`
 
 	// The lessons of `maelraft learn` use these.
 	Slow     bool `help:"Use election timeouts of 1 to 2 s, and send heartbeats every 250 ms."`
@@ -80,6 +81,7 @@ type node struct {
 	flags   Command
 	seed    uint64 // for the election timeouts
 	started time.Time
+	firstID int        // the id of the first message
 	stopped chan error // receives the reason why run must return
 
 	mu       sync.Mutex                // guards all that follows
@@ -113,6 +115,7 @@ func newNode(client *maelstrom.Node, flags Command, seed uint64) *node {
 // run lets the official client read messages, and meanwhile drives the core's timers.
 func (n *node) run() error {
 	go func() {
+		n.peekAtID()
 		err := n.client.Run()
 		n.mu.Lock()
 		defer n.mu.Unlock()
@@ -131,11 +134,16 @@ func (n *node) run() error {
 }
 
 // start handles init, which names the node and its peers. The node starts as a follower.
-func (n *node) start(maelstrom.Message) error {
+func (n *node) start(init maelstrom.Message) error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.raft != nil {
 		return maelstrom.NewRPCError(maelstrom.MalformedRequest, "the node is already initialized")
+	}
+	if n.flags.DataDir == "" && n.isRestart(init) {
+		err := errors.New("the node was restarted, and keeps its votes and log only with --data-dir")
+		n.stop(err)
+		return err
 	}
 	saved, err := n.load()
 	if err != nil {
@@ -536,4 +544,23 @@ func openJournal(dataDir, id string) (*os.File, error) {
 	path := filepath.Join(dataDir, url.PathEscape(id)+".jsonl")
 	file, err := os.OpenFile(path, os.O_CREATE|os.O_RDWR|os.O_APPEND, 0o600)
 	return file, errors.Join(err, dir.Sync(), dir.Close())
+}
+
+// isRestart reports whether the node has run before. Maelstrom numbers clients and messages from 0,
+// and each node's first start takes one client and two messages.
+func (n *node) isRestart(init maelstrom.Message) bool {
+	var client int
+	_, _ = fmt.Sscanf(init.Src, "c%d", &client) // any other sender counts as the first
+	nodes := len(n.client.NodeIDs())
+	return client >= nodes && n.firstID >= 2*nodes
+}
+
+// peekAtID sets firstID, because the official client drops the id of a message.
+func (n *node) peekAtID() {
+	in := bufio.NewReader(n.client.Stdin)
+	line, _ := in.ReadBytes('\n') // the client reports bad input
+	var first struct{ ID int }
+	_ = json.Unmarshal(line, &first)
+	n.firstID = first.ID
+	n.client.Stdin = io.MultiReader(bytes.NewReader(line), in)
 }

@@ -495,3 +495,31 @@ func TestOneEntrySendsAnOldEntryWithoutTheNoOp(t *testing.T) {
 		h.expect("n2", `{"type":"append_entries","entries":[]}`)
 	})
 }
+
+func TestRestartWithoutADirectoryIsRefused(t *testing.T) {
+	for _, c := range []struct {
+		envelope          string
+		hasDir, isRefused bool
+	}{
+		{envelope: `"id":6,"src":"c3"`, isRefused: true},
+		{envelope: `"id":6,"src":"c3"`, hasDir: true},
+		{envelope: `"id":5,"src":"c3"`},
+		{envelope: `"id":6,"src":"c2"`},
+		{envelope: `"src":"c3"`},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			var dir string
+			if c.hasDir {
+				dir = t.TempDir()
+			}
+			h := launch(t, dir)
+			fmt.Fprintf(h.stdin, `{%s,"dest":"n1","body":%s}`+"\n", c.envelope, initThree)
+			h.close()
+			err := <-h.exited
+			namesFlag := err != nil && strings.Contains(err.Error(), "--data-dir")
+			if namesFlag != c.isRefused {
+				t.Errorf("%+v: got %v", c, err)
+			}
+		})
+	}
+}
