@@ -7,6 +7,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -36,6 +37,28 @@ func TestLessons(t *testing.T) {
 		})
 	}
 	lessons.Wait()
+}
+
+// Each test names a temporary directory of its own, which ends with it. So the tests of a campaign
+// share nothing.
+func TestTemporaryDirectoryLastsAsLongAsItsTest(t *testing.T) {
+	t.Parallel()
+	at := t.TempDir()
+	script := "#!/bin/sh\necho \"$MAELRAFT_TMPDIR\" >>\"$TMPDIR/named\"\nexec \"$NODE\"\n"
+	if err := os.WriteFile(filepath.Join(at, "wrapper"), []byte(script), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	cmd := maelraftIn(at, "test", "--bin", "./wrapper", "--node-count", "1", "--time-limit", "0.3",
+		"--seed", "1", "--test-count", "2", "--watch-leader", "off")
+	cmd.Env = append(cmd.Env, "TMPDIR="+at, "NODE="+self)
+	out, _ := cmd.CombinedOutput() // a busy machine may leave no verdict
+	named := strings.Fields(readFile(t, at, "named"))
+	if len(named) == 0 || len(named) != len(slices.Compact(slices.Clone(named))) {
+		t.Fatalf("the nodes got the directories %q\n%s", named, out)
+	}
+	if left, err := os.ReadDir(filepath.Dir(named[0])); err != nil || len(left) > 0 {
+		t.Errorf("the tests have left %v, %v", left, err)
+	}
 }
 
 // With the kill nemesis, the bench gives our own node a data directory by default.

@@ -198,7 +198,7 @@ func versionLine(name string) string {
 }
 
 // refuseEmpty rejects empty values. An unset "$DIR" in a script must not count as a flag that was
-// left out: a node would keep its state in memory, and the bench would test another program.
+// left out: a node would run without its directory, and the bench would test another program.
 func refuseEmpty(command *kong.Context) error {
 	for _, p := range command.Path {
 		var value *kong.Value

@@ -18,6 +18,7 @@ import (
 
 	"maelraft/internal/testcache"
 	"maelraft/maelstrom"
+	"maelraft/maelstrom/internal/base/testdir"
 )
 
 // programDir is a temporary directory for the program.
@@ -107,20 +108,29 @@ type processes struct {
 func startProcesses(t *testing.T, ids ...string) *processes {
 	p := &processes{network: newNetwork(t, 0, ids...)}
 	p.busy = longWait
+	dir := t.TempDir() // this process runs several tests at a time
 	for _, id := range ids {
-		node := &process{Cmd: exec.Command(programPath(), "--log-level", "error")}
-		node.Stdout, node.Stderr = p.stdout(id), &node.log
-		var err error
-		if node.in, err = node.StdinPipe(); err != nil {
-			t.Fatal(err)
-		}
-		if err := node.Start(); err != nil {
-			t.Fatal(err)
-		}
-		p.nodes = append(p.nodes, node)
-		p.attach(id, node.in)
+		cmd := exec.Command(programPath(), "--log-level", "error")
+		cmd.Env = append(os.Environ(), testdir.Variable+"="+dir)
+		p.launch(id, cmd)
 	}
 	return p
+}
+
+// launch starts a command as the next node.
+func (p *processes) launch(id string, cmd *exec.Cmd) {
+	node := &process{Cmd: cmd}
+	node.Stdout = p.stdout(id)
+	node.Stderr = &node.log
+	var err error
+	if node.in, err = node.StdinPipe(); err != nil {
+		p.t.Fatal(err)
+	}
+	if err := node.Start(); err != nil {
+		p.t.Fatal(err)
+	}
+	p.nodes = append(p.nodes, node)
+	p.attach(id, node.in)
 }
 
 // end closes every stdin, and waits.

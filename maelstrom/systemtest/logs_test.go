@@ -159,12 +159,10 @@ func TestLogsExplainTheSuccessorOfADeafLeader(t *testing.T) {
 	})
 }
 
-// A node that has restarted without its data names the flag only if it was not given that flag.
+// A node that has restarted without its data says so, with or without a directory.
 func TestLogsExplainARestartWithoutData(t *testing.T) {
-	for want, hasDir := range map[string]bool{
-		`this node has no data directory, .* --data-dir from its first start"`: false,
-		`this node has restarted without its data, .* add an empty node"`:      true,
-	} {
+	const want = `this node has restarted without its data, .* add an empty node"`
+	for _, hasDir := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
 			withNewDir := func() (o Options) {
 				if hasDir {

@@ -85,6 +85,7 @@ func BenchmarkSingleNode(b *testing.B) {
 
 func roundTrips(b *testing.B, kind string, window int) {
 	cmd := exec.Command(programPath())
+	b.Setenv("TMPDIR", b.TempDir())
 	in, _ := cmd.StdinPipe()
 	stdout, _ := cmd.StdoutPipe()
 	if err := cmd.Start(); err != nil {

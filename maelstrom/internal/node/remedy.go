@@ -19,7 +19,7 @@ func (n *Node) remedy(cause error) string {
 	var entry *driver.EntryError
 	switch {
 	case n.dataDir() == "":
-		return "This node has no data directory, so it must not return under its name after a restart"
+		return "This node has no data directory to repair. Correct the cause, and start a new cluster"
 	case errors.Is(cause, driver.ErrSnapshot):
 		return "A plain restart fails at the same entry. Use a version of the service that executes " +
 			"it, or whose Snapshot works"

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"maelraft/maelstrom/internal/base/testdir"
 	"maelraft/maelstrom/transport"
 	"maelraft/maelstrom/workbench/clock"
 	"maelraft/maelstrom/workbench/faults"
@@ -44,6 +45,7 @@ type bench struct {
 	presenter presenter
 	out       *report.Printer
 	dir       *store.Dir
+	tempDir   string // where maelraft's node keeps its log without a data directory, or ""
 	journal   *network.Journal
 	workload  workload.Workload
 	fail      context.CancelCauseFunc
@@ -83,6 +85,7 @@ func Test(ctx context.Context, t spec.Test, stdout io.Writer) (store.Result, err
 		b.presenter = maelstromPresenter{b: b, oldData: oldDataWarning(t.Nodes)}
 	}
 	b.useMachine(inprocess.From(ctx))
+	defer os.RemoveAll(b.tempDir) // after an error, a later test removes it
 	if err := b.presenter.open(); err != nil {
 		return store.Result{}, err
 	}
@@ -102,7 +105,8 @@ func (b *bench) useMachine(m inprocess.Machine) {
 	case nodes.MaelstromLauncher:
 		b.launch = process.MaelstromProgram(nodes.Bin)
 	default:
-		b.launch = process.Program(nodes.Bin)
+		b.tempDir, _ = testdir.New() // after an error, a node that needs it reports the same one
+		b.launch = process.Program(nodes.Bin, testdir.Variable+"="+b.tempDir)
 	}
 	if m.Nodes != nil {
 		b.launch, b.sleep = m.Nodes, clock.Sleep
