@@ -1,7 +1,6 @@
 package systemtest
 
 import (
-	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -46,19 +45,11 @@ func adviceAfterKills(t *testing.T, workload string, node func(*sketch), o Flags
 	return r.Answer().Finding.Advice
 }
 
-// asOwnNode makes a test treat its node as maelraft's.
-func asOwnNode() Flags {
-	self, _ := os.Executable()
-	return Flags{Bin: self}
-}
-
 func TestRestartWithoutDirectoryNamesTheFlag(t *testing.T) {
 	t.Parallel()
 	for workload, node := range forgetful {
-		for want, o := range map[string]Flags{
-			"had no data directory": asOwnNode(),
-			"cannot tell":           {NodeArgs: []string{"--state", "/data"}},
-		} {
+		const want = "cannot tell"
+		for _, o := range []Flags{{}, {NodeArgs: []string{"--state", "/data"}}} {
 			got := adviceAfterKills(t, workload, node, o)
 			if !strings.Contains(got, want) || !strings.Contains(got, "--data-flag=--data-dir") {
 				t.Errorf("%s: got %q, want %q and the flag", workload, got, want)

@@ -328,23 +328,16 @@ func answerOf(t *testing.T, o Request, nodes process.Launcher) string {
 }
 
 // Maelstrom's checker accepts a register that has vanished, but not a counter.
-func TestMaelstromAdvisesTheNodesOwnFlag(t *testing.T) {
+func TestMaelstromAdvisesADirectoryAmongTheArguments(t *testing.T) {
 	t.Setenv("NO_COLOR", "1")
-	const newDirectory = `--data-dir "$(mktemp -d)/{node}"`
 	for _, c := range []struct {
-		workload, args string
-		isOwn          bool
-		want           []string
+		workload string
+		want     []string
 	}{
-		{"lin-kv", "", true, []string{"VALID Passed by", "with -- " + newDirectory}},
-		{"g-counter", "", true, []string{"INVALID", "with -- " + newDirectory}},
-		{"g-counter", " -- --fast", true, []string{"with " + newDirectory}},
-		{"g-counter", "", false, []string{"among their arguments, after --"}},
+		{"lin-kv", []string{"VALID Passed by"}},
+		{"g-counter", []string{"INVALID", "among their arguments, after --"}},
 	} {
-		o := maelstromOptions(t, killedKeys+"-w "+c.workload+c.args)
-		if c.isOwn {
-			o.Bin = asOwnNode().Bin
-		}
+		o := maelstromOptions(t, killedKeys+"-w "+c.workload)
 		answer := answerOf(t, o, launchSketch(forgetful[c.workload]))
 		for _, want := range c.want {
 			if !strings.Contains(answer, want) {

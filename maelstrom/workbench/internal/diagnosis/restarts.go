@@ -22,8 +22,6 @@ type Storage int
 const (
 	// InDirectories means that the nodes were given data directories.
 	InDirectories Storage = iota
-	// InMemory means that the nodes are maelraft's own, and were given none.
-	InMemory
 	// UnknownStorage means that the nodes were given none that the bench recognizes. They may choose
 	// their own.
 	UnknownStorage
@@ -32,27 +30,22 @@ const (
 const adviceStore = "The data does not survive a restart. Store it before you acknowledge it, " +
 	"and load it at the start."
 
-const hadNoDirectory = "The killed nodes had no data directory, so they forgot what they had " +
-	"acknowledged. "
-
 // restartAdvice returns the advice for data that a kill has destroyed. The remedy is for the
 // node's author, and cannot work unless the node has a place for its data.
 func (r *run) restartAdvice(remedy string) string {
+	if r.storage == InDirectories {
+		return remedy
+	}
 	if r.lacksDataFlag {
-		return r.restartAdviceForMaelstrom(remedy)
+		return remedy + " Maelstrom gives the nodes no data directory. Pass a new one for each " +
+			"test among their arguments, after --, and name each node's files after its node_id."
 	}
-	place := ""
+	advice := remedy + " The bench gave the nodes no data directory, and cannot tell whether " +
+		"they have their own. --data-flag=--data-dir passes one; name your node's flag."
 	if r.hasNodeArgs {
-		place = " It goes before -- and the node's arguments."
+		advice += " It goes before -- and the node's arguments."
 	}
-	switch r.storage {
-	case InMemory:
-		return hadNoDirectory + "Add --data-flag=--data-dir to give each node one." + place
-	case UnknownStorage:
-		return remedy + " The bench gave the nodes no data directory, and cannot tell whether " +
-			"they have their own. --data-flag=--data-dir passes one; name your node's flag." + place
-	}
-	return remedy
+	return advice
 }
 
 // blameRestart explains data that one of some kills has destroyed. The remedy is for a plain kill.
@@ -61,22 +54,6 @@ func (r *run) blameRestart(kills []history.Moment, remedy string) explanation {
 		return e
 	}
 	return explanation{advice: r.restartAdvice(remedy)}
-}
-
-// restartAdviceForMaelstrom is restartAdvice for maelstrom test.
-func (r *run) restartAdviceForMaelstrom(remedy string) string {
-	switch r.storage {
-	case InMemory:
-		words := `--data-dir "$(mktemp -d)/{node}"`
-		if !r.hasNodeArgs {
-			words = "-- " + words
-		}
-		return hadNoDirectory + "To give each node a new one, end the command with " + words
-	case UnknownStorage:
-		return remedy + " Maelstrom gives the nodes no data directory. Pass a new one for each " +
-			"test among their arguments, after --, and name each node's files after its node_id."
-	}
-	return remedy
 }
 
 // failedBeforeKills reports whether an anomaly precedes every kill. Its cause is not a restart, and
@@ -236,8 +213,7 @@ func (r *run) lostWithMajority(kills []history.Moment) explanation {
 		hit := killedAt(r.History, kill)
 		if 2*len(hit) > len(r.Nodes) && !r.traffic().usesServices() {
 			e := explanation{kill: &kill}
-			seemsInMemory := r.storage == UnknownStorage && !r.outlives(kill, hit)
-			if r.storage == InMemory || seemsInMemory {
+			if r.storage == UnknownStorage && !r.outlives(kill, hit) {
 				e.advice = r.restartAdvice(adviceStore)
 			}
 			return e

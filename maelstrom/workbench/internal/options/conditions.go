@@ -55,7 +55,7 @@ func (o Request) setupConditions(t spec.Test) []string {
 		lines = append(lines,
 			"state    use a new cluster: data left by an earlier test is reported as an anomaly")
 	}
-	if o.Kills() && !o.hasDirectories() && len(o.Cluster) == 0 && o.Scenario == "" {
+	if o.Kills() && o.mayLoseData() && o.Scenario == "" {
 		lines = append(lines, "state    a killed node restarts without its data, "+o.dataRemedy())
 	}
 	if t.Faults.Redeliver {
@@ -91,15 +91,18 @@ func (o Request) drawnCondition(names []string) string {
 		strings.Join(names, ", "), o.NemesisInterval)
 }
 
+// mayLoseData reports whether the bench starts the nodes, and knows of no place for their data.
+// maelraft's own node needs none.
+func (o Request) mayLoseData() bool {
+	return len(o.Cluster) == 0 && !o.hasDirectories() && !isOwnProgram(o.Bin)
+}
+
 // dataRemedy says how a killed node gets a directory. maelstrom test has no --data-flag.
 func (o Request) dataRemedy() string {
-	switch {
-	case !o.Added.AsMaelstrom:
-		return "unless its arguments or --data-flag give it a directory"
-	case isOwnProgram(o.Bin):
-		return "unless it gets --data-dir DIR/{node} after --"
+	if o.Added.AsMaelstrom {
+		return "unless its arguments give it a directory"
 	}
-	return "unless its arguments give it a directory"
+	return "unless its arguments or --data-flag give it a directory"
 }
 
 // rulesCondition says which rules decide the verdict, and whether these are the default.

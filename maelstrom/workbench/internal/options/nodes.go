@@ -29,8 +29,8 @@ func (o *Request) configureOwnNode() {
 	if o.Workload != LinKV && !o.HasNodeArg("--workload") {
 		o.NodeArgs = append([]string{"--workload", o.Workload}, o.NodeArgs...)
 	}
-	// A node that is killed needs a data directory. The cluster is named after the run, so that a
-	// node refuses the data of an earlier run.
+	// With a data directory, a kill tests the storage of a real cluster. The cluster is named after
+	// the run, so that a node refuses the data of an earlier run.
 	if (o.Kills() || o.hasDiskFault()) && o.DataFlag == "" {
 		o.RunFlag = "--cluster-name"
 		if !o.HasNodeArg("{node}") {
@@ -49,11 +49,8 @@ func isOwnProgram(bin string) bool {
 
 // storage returns what the options reveal about where the nodes keep their data.
 func (o Request) storage() diagnosis.Storage {
-	switch {
-	case o.hasDirectories() || o.HasNodeArg("--data-dir"):
+	if o.hasDirectories() || o.HasNodeArg("--data-dir") {
 		return diagnosis.InDirectories
-	case isOwnProgram(o.Bin):
-		return diagnosis.InMemory
 	}
 	return diagnosis.UnknownStorage
 }

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"maelraft/maelstrom/workbench/checker"
-	"maelraft/maelstrom/workbench/internal/diagnosis"
 	"maelraft/maelstrom/workbench/internal/jepsenstore"
 	"maelraft/maelstrom/workbench/internal/spec"
 	"maelraft/maelstrom/workbench/internal/store"
@@ -53,9 +52,6 @@ func (p maelstromPresenter) conclude(r store.Result) {
 	p.b.out.DetailsMaelstrom(r.Result, jepsenstore.Results(p.b.jepsenRun(r)))
 	a := r.Answer()
 	a.Notes = withoutQuirksFlag(a.Notes, r.Violations)
-	if r.Verdict == checker.Valid && p.b.Test.Nodes.Storage == diagnosis.InMemory {
-		a.Notes = append(a.Notes, firstAdvice(r.Findings)...) // Maelstrom often misses lost data
-	}
 	if r.Verdict != checker.Valid || len(a.Notes) > 0 {
 		p.answer(a)
 	} else {
@@ -77,16 +73,6 @@ func (p maelstromPresenter) answer(a report.Answer) {
 		a.Notes = append([]string{p.oldData}, a.Notes...)
 	}
 	p.b.out.AnswerVerbatim(a)
-}
-
-// firstAdvice returns the first advice of any finding, or nothing.
-func firstAdvice(findings []report.Finding) []string {
-	for _, f := range findings {
-		if f.Advice != "" {
-			return []string{f.Advice}
-		}
-	}
-	return nil
 }
 
 // withoutQuirksFlag describes the mild violations in the notes like the others. Their own text
