@@ -26,7 +26,8 @@ func (c *cluster) setRoundTrip(id NodeID, mean, deviation time.Duration) {
 // reorder shows a node enough overtaken messages to conclude that the network reorders.
 func (c *cluster) reorder(id NodeID) {
 	for sentAt := time.Duration(10); sentAt > 0; sentAt-- {
-		c.nodes[id].r.pacing.Receive(pace.Facts{}, pace.Message{Stamp: pace.Stamp{SentAt: sentAt}})
+		stamp := pace.Stamp{SentAt: sentAt * time.Microsecond}
+		c.nodes[id].r.pacing.Receive(pace.Facts{}, pace.Message{Stamp: stamp})
 	}
 }
 

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"maelraft/internal/short"
-	"maelraft/raft"
 )
 
 // Copies reduce the latency where delays vary.
@@ -133,19 +132,20 @@ func copiesAmong(t *testing.T, lines []string) (copies []string) {
 			Body      struct {
 				Type    string
 				Message struct{ PrevIndex uint64 }
-				Stamp   raft.Stamp
+				Times   [4]time.Duration // in microseconds
 			}
 		}
 		if err := json.Unmarshal([]byte(line), &m); err != nil {
 			t.Fatalf("%v in %s", err, line)
 		}
-		stamp, prevIndex := m.Body.Stamp, m.Body.Message.PrevIndex
+		sentAt, echo := m.Body.Times[0], m.Body.Times[1]
+		prevIndex := m.Body.Message.PrevIndex
 		originals := 1
 		switch m.Body.Type {
 		case "append_entries":
-			requests[request{m.Src, m.Dest, stamp.SentAt, prevIndex}]++
+			requests[request{m.Src, m.Dest, sentAt, prevIndex}]++
 		case "append_entries_ok":
-			originals = max(1, requests[request{m.Dest, m.Src, stamp.Echo, prevIndex}])
+			originals = max(1, requests[request{m.Dest, m.Src, echo, prevIndex}])
 		}
 		if sent[line]++; sent[line] > originals {
 			copies = append(copies, line)

@@ -11,7 +11,7 @@ import (
 func (o *testProxy) heartbeat(roundTrip time.Duration) {
 	o.send("n1", "n3", fmt.Sprintf(`{"type":"append_entries","term":1,`+
 		`"message":{"PrevIndex":0,"PrevTerm":0,"Entries":[],"Commit":0},`+
-		`"stamp":{"SentAt":1,"Echo":0,"RoundTrip":{"Mean":%d,"Deviation":0}}}`, roundTrip))
+		`"times":[1,0,%d,0]}`, roundTrip.Microseconds()))
 	synctest.Wait()
 }
 

@@ -37,7 +37,7 @@ func testOldPeerMessages(t *testing.T, role, victim string) {
 	c.want("transfer_ok", "n1", "transfer", `"node":"n1"`)
 	c.want("write_ok", victim, "write", `"key":1,"value":1`)
 	before, old := c.status(victim), recorded()
-	for _, part := range []string{`"relay"`, `"stamp"`, `"promise"`} {
+	for _, part := range []string{`"relay"`, `"times"`, `"promise"`} {
 		if !strings.Contains(strings.Join(old, ""), part) || before.Role != role {
 			t.Fatalf("the %s has received no %s, or is not the %s", before.Role, part, role)
 		}
