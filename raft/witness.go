@@ -1,6 +1,10 @@
 package raft
 
-import "maelraft/raft/core"
+import (
+	"time"
+
+	"maelraft/raft/core"
+)
 
 // A witness is a voter that stores neither commands nor state. Two full nodes and a witness survive
 // the loss of any one of the three. A full node that is unreachable or behind counts as that loss:
@@ -18,6 +22,14 @@ import "maelraft/raft/core"
 // A node with a witness's log must never lead. So the configuration lists all former witnesses too,
 // and a witness's log starts after the entry that makes it one. Any node whose log lacks commands
 // therefore knows that it is a witness.
+
+// witnesses has, at the leader, the last request that each witness got ahead of its heartbeat.
+type witnesses map[NodeID]urgentRequest
+
+type urgentRequest struct {
+	next     Index         // the witness's nextIndex
+	repeatAt time.Duration // when the same entries may be sent at once again
+}
 
 // witnessLimit returns the last index that the leader may send to a witness.
 func (r *replica) witnessLimit() Index {
@@ -44,11 +56,26 @@ func (r *replica) holdWitnessesBack() {
 	for _, p := range r.Peers() {
 		if r.Config.Witness(p.ID) {
 			p.Probing = true
-			if last := r.witnessLimit(); last > r.Commit && p.Next <= last && p.HeardAt > p.SentAt {
+			if r.needsUrgentRequest(p) {
+				r.witnesses[p.ID] = urgentRequest{p.Next, r.Now + r.Heartbeat}
 				r.SendSoon(p)
 			}
 		}
 	}
+}
+
+// needsUrgentRequest reports whether a witness must get entries before its next heartbeat.
+func (r *replica) needsUrgentRequest(p *core.Progress) bool {
+	if last := r.witnessLimit(); last <= r.Commit || p.Next > last {
+		return false // its copy would commit nothing
+	}
+	if p.HeardAt <= p.SentAt || p.Paused {
+		return false // the last request is still in flight
+	}
+	// A busy witness replies without taking the entries (backlog.go), and the network may duplicate
+	// a reply. If each such reply caused a request, the messages would multiply.
+	previous := r.witnesses[p.ID]
+	return p.Next != previous.next || r.Now >= previous.repeatAt
 }
 
 // stripForWitnesses removes the commands, and the entries beyond witnessLimit, from requests to

@@ -257,3 +257,45 @@ func TestWitnessGetsAllCommittedEntries(t *testing.T) {
 		t.Errorf("the witness gets %+v, want the entry that n5 still lacks", entries)
 	}
 }
+
+// witnessIsNeeded returns a leader that has just sent its no-op to the witness n3, because n2 does
+// not reply.
+func witnessIsNeeded(t *testing.T) *solo {
+	s := newSolo(t, "n1", "n1 n2 n3, witnesses n3", Settings{})
+	s.elect()
+	s.waitForReplies()
+	wantSentTo[core.AppendRequest](t, "without n2", s.replyLater(1), "n3")
+	return s
+}
+
+// replyLater has n3 acknowledge an index after a millisecond.
+func (s *solo) replyLater(match Index) []Message {
+	s.wait(time.Millisecond)
+	return s.receive("n3", core.AppendReply{Success: true, Match: match})
+}
+
+func TestWitnessGetsNoRequestForAnOldReply(t *testing.T) {
+	s := witnessIsNeeded(t)
+	s.propose()
+	s.flush()
+	wantSentTo[core.AppendRequest](t, "the reply of a busy witness", s.replyLater(0))
+	wantSentTo[core.AppendRequest](t, "a duplicate", s.replyLater(1))
+	wantSentTo[core.AppendRequest](t, "a reply with progress", s.replyLater(2), "n3")
+}
+
+func TestWitnessGetsLostEntriesAfterAHeartbeat(t *testing.T) {
+	s := witnessIsNeeded(t)
+	s.wait(s.node.Status().Heartbeat)
+	wantSentTo[core.AppendRequest](t, "the reply of a busy witness", s.replyLater(0))
+	wantSentTo[core.AppendRequest](t, "the reply to the heartbeat", s.replyLater(1), "n3")
+}
+
+// A witness that needs compacted entries is never paused, because it gets no entries.
+func TestBusyWitnessThatNeedsASnapshot(t *testing.T) {
+	s := witnessIsNeeded(t)
+	s.receive("n3", core.AppendReply{PrevIndex: 1})
+	s.replyLater(0)
+	if sent := s.replyLater(0); len(sent) > 0 {
+		t.Errorf("a further reply causes %+v", sent)
+	}
+}

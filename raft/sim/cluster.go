@@ -52,6 +52,7 @@ type Cluster[C, R any] struct {
 	mixed       *mixer     // nil if all nodes have the same settings
 	overlap     overlap
 	stalls      stalls
+	load        load
 	now         time.Duration
 	events      events
 	nodes       map[raft.NodeID]*member[C, R]
@@ -293,6 +294,7 @@ func (c *Cluster[C, R]) request(
 		done(Outcome[R]{Err: raft.ErrUnavailable})
 		return
 	}
+	c.allowForRequest()
 	deadline := m.clock.localTime(c.now) + limit
 	answered := false
 	c.expectAnswer(m, &answered, deadline, limit)
@@ -573,6 +575,7 @@ func (c *Cluster[C, R]) wakeAt(m *member[C, R], at time.Duration) {
 	c.at(at, func() {
 		if m.incarnation == incarnation && m.wake == at {
 			m.wake = forever
+			c.allowForTimer()
 			c.input(m, func(time.Duration) {})
 		}
 	})

@@ -22,6 +22,7 @@
 //   - slow.go, links.go: slow nodes, and links with a limited bandwidth
 //   - invariants.go, rules.go, receivers.go, members.go: checks of states and their changes
 //   - claims.go, claims_*.go: checks that each message is true when it is sent
+//   - storms.go: the limit on the messages in flight
 //   - swarm.go, nemesis.go, overlaps.go, mixed.go: fault injection
 //   - stalls.go, maintenance.go, rejoins.go: the OperationalFaults
 //   - incarnations.go: reused names, returning disks and addresses, with their checks

@@ -78,10 +78,11 @@ func (c *Cluster[C, R]) slownessOf(l link) (delay time.Duration, bandwidth int) 
 
 // transmit delivers a message after its time on the link and the given latency.
 func (c *Cluster[C, R]) transmit(w *wire, m raft.Message, latency time.Duration) {
+	c.countInFlight(m)
 	l := link{m.From, m.To}
 	delay, bandwidth := c.slownessOf(l)
 	if bandwidth == 0 && len(w.queue) == 0 {
-		c.After(latency+delay, func() { c.deliver(m) })
+		c.After(latency+delay, func() { c.arrive(m) })
 		return
 	}
 	w.queue = append(w.queue, &packet{m, sizeOf(m), latency})
@@ -108,7 +109,7 @@ func (c *Cluster[C, R]) pump(l link, w *wire) {
 			w.nextReport = c.now + hearsInterval
 			c.After(p.latency+delay, func() { c.reportProgress(l) })
 		} else {
-			c.After(p.latency+delay, func() { c.deliver(p.Message) })
+			c.After(p.latency+delay, func() { c.arrive(p.Message) })
 			w.queue = w.queue[1:]
 		}
 		if len(w.queue) > 0 {
@@ -128,6 +129,7 @@ func (c *Cluster[C, R]) reportProgress(l link) {
 func (c *Cluster[C, R]) disconnect(id raft.NodeID) {
 	for l, w := range c.wires {
 		if l.from == id || l.to == id {
+			c.load.inFlight -= len(w.queue)
 			w.queue = nil
 		}
 	}
