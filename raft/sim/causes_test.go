@@ -22,7 +22,10 @@ import (
 func TestLoggedCausesAreTrue(t *testing.T) {
 	counts := map[string]int{}
 	for seed := *first; seed < *first+max(seedCount()/5, 10); seed++ {
-		o := newObserver(sim.DrawFrom(everyFault, seed, *span, 0, 0), counts)
+		o := newObserver(chosen.draw(seed, *span), counts)
+		if err := chosen.check(o.w.swarm.Faults); err != nil {
+			t.Fatal(err)
+		}
 		if err := o.w.run(); err != nil {
 			t.Fatalf("seed %d: %v", seed, err)
 		}

@@ -29,7 +29,7 @@ func newLeased(s sim.Swarm) *workload {
 	}
 	drawCompaction(&settings, s.Seed)
 	s = s.Only(sim.Loss | sim.Duplicates | sim.Reorder | sim.Spikes | sim.Pauses | sim.Kills |
-		sim.OneWay | sim.Leak | sim.Mixed).Disciplined(leaseDrift)
+		sim.OneWay | sim.Leak | sim.Mixed | chosen.with).Disciplined(leaseDrift)
 	s.Nodes, s.Every = []int{3, 3, 5}[rng.IntN(3)], time.Duration(200+rng.IntN(2000))*ms
 	s.Network.Latency = time.Duration(rng.IntN(20)) * ms
 	w := assemble(s, settings, rng)

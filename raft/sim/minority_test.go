@@ -57,6 +57,9 @@ func judge(seed uint64, c condition) (v verdict) {
 // judgeSeeds judges many seeds in parallel. Unless -seeds asks for another number, it runs one in
 // share of the default seeds.
 func judgeSeeds(t *testing.T, c condition, share uint64) {
+	if err := chosen.checkUnused(); err != nil {
+		t.Fatal(err)
+	}
 	n := cmp.Or(*seeds, (seedCount()+share-1)/share)
 	if *trace != "" {
 		var out bytes.Buffer

@@ -29,8 +29,11 @@ func TestArbitraryPace(t *testing.T) {
 	runs := cmp.Or(*seeds, short.Runs[uint64](60))
 	var total tally
 	for seed := *first; seed < *first+runs; seed++ { // in turn, because Intercept is global
-		s := sim.DrawFrom(everyFault, seed, min(*span, 5*time.Second), 0, 0)
+		s := chosen.draw(seed, min(*span, 5*time.Second))
 		w := build(s)
+		if err := chosen.check(w.swarm.Faults); err != nil {
+			t.Fatal(err)
+		}
 		if err := w.run(); err != nil {
 			t.Errorf("seed %d: %v", seed, err)
 			explain(t, s, build, (*workload).run)

@@ -22,12 +22,10 @@ import (
 const everyFault = sim.AllFaults | sim.SlowFaults | sim.OperationalFaults
 
 var (
-	seeds   = flag.Uint64("seeds", 0, "number of seeds; 0 means each test's own, fewer with -short")
-	first   = flag.Uint64("first", 0, "first seed")
-	span    = flag.Duration("span", 20*time.Second, "duration of the fault phase, in virtual time")
-	with    = flag.String("with", "", "comma-separated faults to enable in every run")
-	without = flag.String("without", "", "comma-separated faults to disable")
-	trace   = flag.String("events", "", "file to write the first seed's full trace to")
+	seeds = flag.Uint64("seeds", 0, "number of seeds; 0 means each test's own, fewer with -short")
+	first = flag.Uint64("first", 0, "first seed")
+	span  = flag.Duration("span", 20*time.Second, "duration of the fault phase, in virtual time")
+	trace = flag.String("events", "", "file to write the first seed's full trace to")
 )
 
 // seedCount returns the number of seeds of TestSwarm. Other tests derive theirs from it.
@@ -51,34 +49,35 @@ func campaign(t *testing.T, seeds uint64, span time.Duration, build func(sim.Swa
 	campaignOf(t, 0, 0, seeds, span, build, run)
 }
 
-// campaignOf is like campaign, with some faults always enabled and others always disabled.
+// campaignOf is like campaign, with some faults always enabled and others always disabled,
+// unless -with or -without names them.
 func campaignOf(
 	t *testing.T, always, never sim.Faults, seeds uint64, span time.Duration,
 	build func(sim.Swarm) *workload, run func(*workload) error,
 ) {
 	t.Helper()
-	on, errOn := sim.ParseFaults(*with)
-	off, errOff := sim.ParseFaults(*without)
-	if err := errors.Join(errOn, errOff); err != nil {
-		t.Fatal(err)
-	}
-	on, off = on|always, off|never
+	faults := chosen.over(choice{always, never})
 	var (
 		next     atomic.Uint64
 		mu       sync.Mutex
 		total    tally
 		failures []sim.Swarm
 		workers  sync.WaitGroup
+		refusal  sync.Once
 		start    = time.Now()
 	)
 	if *trace != "" {
-		writeTrace(t, build(sim.DrawFrom(everyFault, *first, span, on, off)), run)
+		writeTrace(t, build(faults.draw(*first, span)), run)
 	}
 	for range runtime.GOMAXPROCS(0) {
 		workers.Go(func() {
 			for n := next.Add(1); n <= seeds; n = next.Add(1) {
-				s := sim.DrawFrom(everyFault, *first+n-1, span, on, off)
+				s := faults.draw(*first+n-1, span)
 				w := build(s)
+				if err := chosen.check(w.swarm.Faults); err != nil {
+					refusal.Do(func() { t.Error(err) })
+					return
+				}
 				err := run(w)
 				mu.Lock()
 				total.add(w.tally)
@@ -125,10 +124,11 @@ func explain(t *testing.T, s sim.Swarm, build func(sim.Swarm) *workload, run fun
 	w := build(small)
 	w.Trace = func(line string) { lines = append(lines, line) }
 	err := run(w)
+	faults := w.swarm.Faults // the test may have dropped some, and -with would bring those back
 	lastEvents := strings.Join(lines[max(0, len(lines)-traceLines):], "\n")
 	t.Logf("%v\nto replay: go test ./raft/sim -run '^%s$' -first %d -seeds 1 -span %v -with \"%v\" -without %v\nenabled faults: %v\n"+
 		"the last of %d events (all of them with -events FILE):\n%s", err, t.Name(), small.Seed, small.Span,
-		small.Faults, everyFault&^small.Faults, small.Faults, len(lines), lastEvents)
+		faults, everyFault&^faults, faults, len(lines), lastEvents)
 }
 
 // writeTrace writes the full trace of a run to the file named by -events.

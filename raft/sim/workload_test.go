@@ -97,6 +97,9 @@ func drawCompaction(settings *raft.Settings, seed uint64) {
 
 // drawReadMode enables lease reads for a quarter of the seeds. It uses its own random stream.
 func drawReadMode(settings *raft.Settings, s sim.Swarm) sim.Swarm {
+	if s.Faults&chosen.with&sim.Stops != 0 {
+		return s // leases exclude this fault, which -with asks for
+	}
 	if rng := rand.New(rand.NewPCG(s.Seed, 3)); rng.IntN(4) == 0 {
 		settings.Leases = true
 		return s.Disciplined(raft.MaxDrift - 1)
