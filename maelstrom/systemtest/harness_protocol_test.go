@@ -134,6 +134,8 @@ func sampleBodies() map[string]map[string]any {
 		if err := json.Unmarshal(line, &body); err != nil {
 			panic(err)
 		}
+		delete(body, "stamp") // release 11's
+		body["times"] = []any{1e6, 7.0, 9.0, 10.0}
 		if typ := body["type"].(string); all[typ] == nil {
 			all[typ] = body
 		}
