@@ -30,9 +30,9 @@ func init() {
 // choice is the faults that every run has, and those that no run has.
 type choice struct{ with, without sim.Faults }
 
-// over returns a test's own choice, changed where c differs.
-func (c choice) over(own choice) choice {
-	return choice{c.with | own.with&^c.without, c.without | own.without&^c.with}
+// and combines two choices. A fault that either disables is not drawn.
+func (c choice) and(other choice) choice {
+	return choice{c.with | other.with, c.without | other.without}
 }
 
 func (c choice) draw(seed uint64, span time.Duration) sim.Swarm {
@@ -60,7 +60,7 @@ func (c choice) checkUnused() error {
 
 func TestChosenFaultsAreNotDropped(t *testing.T) {
 	defer func(usual choice) { chosen = usual }(chosen)
-	own := choice{with: sim.Loss, without: sim.Members | sim.Kills}
+	own := choice{with: sim.Loss, without: sim.Kills}
 	for _, c := range []struct {
 		name      string
 		build     func(sim.Swarm) *workload
@@ -71,11 +71,12 @@ func TestChosenFaultsAreNotDropped(t *testing.T) {
 		{"leases with stops", newLeased, choice{with: sim.Stops}, true},
 		{"swarm with stops", newWorkload, choice{with: sim.Stops}, false},
 		{"swarm without loss", newWorkload, choice{without: sim.Loss}, false},
+		{"a fault that the test excludes", newWorkload, choice{with: sim.Kills}, true},
 		{"swarm with and without", newWorkload, choice{sim.Ring, sim.Ring}, true},
 	} {
 		chosen = c.flags
 		for seed := range uint64(20) {
-			w := c.build(chosen.over(own).draw(seed, time.Second))
+			w := c.build(chosen.and(own).draw(seed, time.Second))
 			if err := chosen.check(w.swarm.Faults); (err != nil) != c.isRefused {
 				t.Errorf("%s, seed %d: got %v with %v", c.name, seed, err, w.swarm.Faults)
 			}

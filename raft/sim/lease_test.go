@@ -18,7 +18,7 @@ const leaseDrift = raft.MaxDrift - 1
 
 // newLeased returns a cluster that uses leases under their worst conditions. Leaders are repeatedly
 // isolated or paused, while their clocks run at the slowest permitted rate and all other clocks at
-// the fastest.
+// the fastest. Few other faults apply, so that leases are often held, but -with can add more.
 func newLeased(s sim.Swarm) *workload {
 	const ms = time.Millisecond
 	rng := rand.New(rand.NewPCG(s.Seed, 8))

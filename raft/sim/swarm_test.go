@@ -49,14 +49,13 @@ func campaign(t *testing.T, seeds uint64, span time.Duration, build func(sim.Swa
 	campaignOf(t, 0, 0, seeds, span, build, run)
 }
 
-// campaignOf is like campaign, with some faults always enabled and others always disabled,
-// unless -with or -without names them.
+// campaignOf is like campaign, with some faults always enabled and others always disabled.
 func campaignOf(
 	t *testing.T, always, never sim.Faults, seeds uint64, span time.Duration,
 	build func(sim.Swarm) *workload, run func(*workload) error,
 ) {
 	t.Helper()
-	faults := chosen.over(choice{always, never})
+	faults := chosen.and(choice{always, never})
 	var (
 		next     atomic.Uint64
 		mu       sync.Mutex
