@@ -62,7 +62,7 @@ func campaignOf(
 		total    tally
 		failures []sim.Swarm
 		workers  sync.WaitGroup
-		refusal  sync.Once
+		refusal  atomic.Pointer[error]
 		start    = time.Now()
 	)
 	if *trace != "" {
@@ -74,7 +74,7 @@ func campaignOf(
 				s := faults.draw(*first+n-1, span)
 				w := build(s)
 				if err := chosen.check(w.swarm.Faults); err != nil {
-					refusal.Do(func() { t.Error(err) })
+					refusal.Store(&err)
 					return
 				}
 				err := run(w)
@@ -89,6 +89,9 @@ func campaignOf(
 		})
 	}
 	workers.Wait()
+	if err := refusal.Load(); err != nil {
+		t.Fatal(*err)
+	}
 	real := time.Since(start)
 	t.Logf("%d seeds, %.0f virtual seconds in %.1f s (%.0f per second), %d operations (%.1f per virtual second): %d ok, %d unknown, "+
 		"%d not executed; longest recovery %v; %d histories undecided; in %d runs the membership changed, %d configurations were committed", seeds, total.virtual.Seconds(), real.Seconds(),
