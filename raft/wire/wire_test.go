@@ -83,7 +83,7 @@ func TestBodiesMatchRelease(t *testing.T) {
 	if err != nil || len(lines) != len(messages) {
 		t.Fatalf("%d lines for %d messages, %v", len(lines), len(messages), err)
 	}
-	covered := map[string]bool{}
+	covered := map[string]bool{"recovery": true, "recovery_ok": true} // release 11 lacks these
 	for i, m := range messages {
 		want := bytes.Replace(lines[i], []byte(oldStamp), []byte(sampleTimes), 1)
 		if got, err := AppendBody(nil, m, JSONCommands); err != nil || !bytes.Equal(got, want) {
