@@ -69,7 +69,7 @@ func (r *replica) needsUrgentRequest(p *core.Progress) bool {
 	if last := r.witnessLimit(); last <= r.Commit || p.Next > last {
 		return false // its copy would commit nothing
 	}
-	if p.HeardAt <= p.SentAt || p.Paused {
+	if p.Paused {
 		return false // the last request is still in flight
 	}
 	// A busy witness replies without taking the entries (backlog.go), and the network may duplicate
