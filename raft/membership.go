@@ -122,17 +122,18 @@ func (r *replica) isReadyFor(target *Configuration, newVoters []NodeID) bool {
 		if !isHealthy(id) {
 			return false
 		}
-		if id != r.ID && !r.hasEntryOfTerm(r.Progress(id)) {
-			return false // it may be recovering, and would give no vote (recovery.go)
+		if id != r.ID && !r.hasRecovered(r.Progress(id)) {
+			return false // it would wait for a leader that cannot be elected without it
 		}
 	}
 	return target.Quorum(isHealthy) // a removal must not leave too few healthy voters
 }
 
-// hasEntryOfTerm reports whether a peer is known to have an entry of the leader's term.
-func (r *replica) hasEntryOfTerm(p *core.Progress) bool {
+// hasRecovered reports whether a learner has all that it may need before it votes (recovery.go): an
+// entry of the leader's term, and the current configuration.
+func (r *replica) hasRecovered(p *core.Progress) bool {
 	term, _ := r.Log.Term(p.Match)
-	return term == r.Term
+	return term == r.Term && p.Match >= r.Config.Index
 }
 
 // isPollingVoters reports whether the change in progress has started so recently that replies for

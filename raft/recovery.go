@@ -1,8 +1,10 @@
 package raft
 
 import (
+	"fmt"
 	"log/slog"
 	"slices"
+	"strings"
 
 	"maelraft/raft/core"
 )
@@ -17,13 +19,18 @@ import (
 //     or a later one. If instead all voters have empty logs, the cluster is new, and it stops
 //     waiting.
 
-// Recovering is the vote of a node that has started on an empty storage, and may not vote yet. It
-// is stored like any vote, so a restart does not end the wait.
-const Recovering NodeID = "(recovering)"
+// recoveringVote is the format of the vote that a recovering node stores, with recovery.index. Every
+// storage keeps the vote, so a restart does not end the wait.
+const recoveringVote = "(recovering to %d)"
+
+// IsRecovering reports whether a vote is that of a node which has started on an empty storage, and
+// may not vote yet.
+func IsRecovering(vote NodeID) bool { return strings.HasPrefix(string(vote), "(recovering ") }
 
 type recovery struct {
 	waits bool
-	term  Term // the term that the first step has chosen; zero until then
+	term  Term  // the term that the first step has chosen; zero until then
+	index Index // a node without a vote also needs the log up to here, which shows that it has none
 	poll  poll
 	// founders are the other voters of a new cluster that may still be recovering.
 	founders []NodeID
@@ -32,7 +39,7 @@ type recovery struct {
 // startRecovery makes a node wait if its storage is empty, or shows an unfinished recovery.
 func (r *replica) startRecovery(saved Saved) {
 	isEmpty := saved.Lives == 0 && saved.Term == 0
-	if !isEmpty && saved.VotedFor != Recovering {
+	if !isEmpty && !IsRecovering(saved.VotedFor) {
 		if r.settings.Start == UnknownStart && saved.Term > 0 && r.Log.Last() == 0 {
 			r.awaitFounders() // it has found the cluster new in an earlier run
 		}
@@ -43,6 +50,7 @@ func (r *replica) startRecovery(saved Saved) {
 		return
 	}
 	r.recovery = recovery{waits: true, term: saved.Term, poll: newPoll(r.Config)}
+	_, _ = fmt.Sscanf(string(saved.VotedFor), recoveringVote, &r.recovery.index) // zero if empty
 	r.markRecovery()
 	r.ElectionAt = max(r.Now, 1) // the timer starts each round of the poll
 	r.log(slog.LevelInfo, "this node has started without data, and does not vote yet")
@@ -66,7 +74,7 @@ func (r *replica) hasRecoveryTerm() bool { return r.recovery.term > 0 }
 // markRecovery must follow each change of the term, which clears the vote.
 func (r *replica) markRecovery() {
 	if r.recovery.waits {
-		r.VotedFor = Recovering
+		r.VotedFor = NodeID(fmt.Sprintf(recoveringVote, r.recovery.index))
 	}
 }
 
@@ -95,7 +103,7 @@ func (r *replica) screenForRecovery(m core.Message) (proceeds bool) {
 func (r *replica) advanceRecovery() {
 	v := &r.recovery
 	if !r.hasRecoveryTerm() {
-		v.term = v.poll.safeTerm(r.ID)
+		v.term, v.index = v.poll.target(r.ID)
 		if !r.hasRecoveryTerm() {
 			r.askVoters()
 			return
@@ -146,7 +154,8 @@ func (r *replica) finishIfCaughtUp() {
 	if r.Log.Base > r.snapshotIndex() {
 		return // the log starts from a leader's snapshot that is not stored yet
 	}
-	if term, _ := r.Log.Term(r.Log.Durable); term >= r.recovery.term {
+	term, _ := r.Log.Term(r.Log.Durable)
+	if term >= r.recovery.term && r.Log.Durable >= r.recovery.index {
 		r.finishRecovery("this node has the leader's log, so it votes")
 	}
 }

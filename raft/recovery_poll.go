@@ -72,21 +72,21 @@ func (p *poll) missing(self NodeID, least Term) []NodeID {
 	})
 }
 
-// safeTerm returns a term in which no forgotten vote or acknowledgement of a node counts, or zero
-// if the replies do not show one yet.
-func (p *poll) safeTerm(self NodeID) Term {
+// target returns the term and the index that a node's log must reach. No forgotten vote or
+// acknowledgement counts in that term. It is zero if the replies do not show one yet.
+func (p *poll) target(self NodeID) (Term, Index) {
 	if p.confirmsLeader() {
-		return p.leaderTerm // this node has no vote, so it need not depose the leader
+		return p.leaderTerm, p.leader.Config.Index // without a vote, it need not depose the leader
 	}
 	// Any voter may be a candidate that holds a forgotten vote, so a quorum is not enough.
 	if !p.newest.Config.Votes(self) || len(p.missing(self, 0)) > 0 {
-		return 0
+		return 0, 0
 	}
 	var highest Term
 	for _, term := range p.terms {
 		highest = max(highest, term)
 	}
-	return highest + 1
+	return highest + 1, 0
 }
 
 // confirmsLeader reports whether a leader has replied with NonVoter, and had not been deposed when

@@ -62,7 +62,11 @@ func (s *solo) votes() bool {
 	})
 }
 
-const three = "n1 n2 n3"
+const (
+	three = "n1 n2 n3"
+	// recovering is in users' storages, so it must not change.
+	recovering NodeID = "(recovering to 0)"
+)
 
 // soloWiped returns n2 after n1 and n3 have reported the term 5, and entries.
 func soloWiped(t *testing.T) *solo {
@@ -70,7 +74,7 @@ func soloWiped(t *testing.T) *solo {
 	s, _ := soloEmpty(t, three, Settings{})
 	s.answer("n1", 5, 4, three)
 	s.answer("n3", 2, 1, three)
-	s.wantState("with all replies", 6, Recovering)
+	s.wantState("with all replies", 6, recovering)
 	return s
 }
 
@@ -89,7 +93,7 @@ func TestOnlyAnEmptyNodeOfUnknownStartAsks(t *testing.T) {
 	} {
 		s, _ := soloEmpty(t, c.voters, Settings{Start: c.start})
 		s.wait(time.Minute)
-		if waits := s.disk.VotedFor == Recovering; waits != c.waits {
+		if waits := s.disk.VotedFor == recovering; waits != c.waits {
 			t.Errorf("%+v: the disk has %+v", c, s.disk.HardState)
 		}
 	}
@@ -110,7 +114,7 @@ func TestCallerMayDeclareAFirstStartLater(t *testing.T) {
 	s = soloWiped(t)
 	s.settings.Start = FirstStart
 	s.restart()
-	s.wantState("with FirstStart in a cluster that is not new", 6, Recovering, "n1", "n3")
+	s.wantState("with FirstStart in a cluster that is not new", 6, recovering, "n1", "n3")
 }
 
 func TestRecoveryNeedsAllOtherVoters(t *testing.T) {
@@ -120,12 +124,12 @@ func TestRecoveryNeedsAllOtherVoters(t *testing.T) {
 	for _, id := range []NodeID{"n1", "n3", "n4"} {
 		wantSentTo[RecoveryRequest](t, "after a reply", s.answer(id, 3, 3, five))
 	}
-	s.wantState("with a quorum of replies", 0, Recovering, "n5")
+	s.wantState("with a quorum of replies", 0, recovering, "n5")
 	wantSentTo[RecoveryRequest](t, "a timeout later", s.wait(soloTimeout), "n1", "n3", "n4", "n5")
 	s.answer("n1", 7, 3, five)
 	s.answer("n1", 4, 3, five) // an earlier reply
 	wantSentTo[RecoveryRequest](t, "with all replies", s.answer("n5", 1, 0, five))
-	s.wantState("with all replies", 8, Recovering)
+	s.wantState("with all replies", 8, recovering)
 }
 
 func TestRecoveryAsksTheNewestVoters(t *testing.T) {
@@ -141,10 +145,10 @@ func TestRecoveryAsksTheNewestVoters(t *testing.T) {
 	older.LastIndex = 9
 	s.receiveIn(2, "n5", older)
 	s.answer("n1", 2, 2, three)
-	s.wantState("after replies with older logs", 0, Recovering, "n4")
+	s.wantState("after replies with older logs", 0, recovering, "n4")
 	wantSentTo[RecoveryRequest](t, "for a later term", s.answer("n4", 3, 3, "n2 n4 n6"), "n6")
 	s.answer("n6", 3, 3, "n2 n4 n6")
-	s.wantState("with all replies", 4, Recovering)
+	s.wantState("with all replies", 4, recovering)
 }
 
 func TestRecoveryIgnoresRepliesToAnEarlierStart(t *testing.T) {
@@ -157,7 +161,7 @@ func TestRecoveryIgnoresRepliesToAnEarlierStart(t *testing.T) {
 		}
 		s.restart()
 		s.receiveIn(0, "n1", old)
-		s.wantState("after an old reply", 0, Recovering, "n1")
+		s.wantState("after an old reply", 0, recovering, "n1")
 	}
 }
 
@@ -180,7 +184,7 @@ func TestAskingNodeOnlyAsksAndAnswers(t *testing.T) {
 		if reply := firstSent[RecoveryReply](t, sent); reply.Nonce != 7 {
 			t.Errorf("the reply is %+v", reply)
 		}
-		s.wantState("after all messages", 0, Recovering, "n1", "n3")
+		s.wantState("after all messages", 0, recovering, "n1", "n3")
 	}
 }
 
@@ -188,7 +192,7 @@ func TestRecoveringNodeVotesOnceItHasAnEntryOfItsTerm(t *testing.T) {
 	s := soloWiped(t)
 	wantSentTo[core.StaleReply](t, "to the old leader", s.receiveIn(5, "n1", core.AppendRequest{}), "n1")
 	s.receiveIn(7, "n1", core.AppendRequest{Entries: []Entry{{Index: 1, Term: 5}}})
-	s.wantState("in a later term", 7, Recovering)
+	s.wantState("in a later term", 7, recovering)
 	wantSentTo[core.VoteRequest](t, "in a transfer", s.receive("n1", TimeoutNow{}))
 	sent := s.wait(soloTimeout)
 	wantSentTo[PreVoteRequest](t, "without a leader", sent)
@@ -200,7 +204,7 @@ func TestRecoveringNodeVotesOnceItHasAnEntryOfItsTerm(t *testing.T) {
 
 	s.stepIn(7, "n1", core.AppendRequest{PrevIndex: 1, PrevTerm: 5, Entries: []Entry{{Index: 2, Term: 6}}})
 	s.tick(0)
-	if s.node.Status().VotedFor != Recovering {
+	if s.node.Status().VotedFor != recovering {
 		t.Error("the node has recovered before its entry is durable")
 	}
 	s.flush()
@@ -215,7 +219,7 @@ func TestRecoveryEndsWithAStoredSnapshot(t *testing.T) {
 	s := soloWiped(t)
 	s.stepIn(6, "n1", InstallSnapshot{Index: 9, Term: 6, Config: threeVoters, Size: 1, Data: []byte("a")})
 	s.tick(0)
-	if s.node.Status().VotedFor != Recovering {
+	if s.node.Status().VotedFor != recovering {
 		t.Error("the node has recovered before its snapshot is durable")
 	}
 	s.flush()
@@ -226,7 +230,7 @@ func TestRecoveryEndsWithAStoredSnapshot(t *testing.T) {
 func TestRestartDoesNotEndTheRecovery(t *testing.T) {
 	s, _ := soloEmpty(t, three, Settings{})
 	s.restart()
-	s.wantState("while it asks", 0, Recovering, "n1", "n3")
+	s.wantState("while it asks", 0, recovering, "n1", "n3")
 
 	s = soloWiped(t)
 	s.receiveIn(7, "n1", core.AppendRequest{Entries: []Entry{{Index: 1, Term: 5}}})
@@ -291,7 +295,7 @@ func TestEmptyVotersMustLeaveTheirTerm(t *testing.T) {
 	wantSentTo[RecoveryRequest](t, "in the new term", s.answer("n3", 0, 0, three), "n1", "n3")
 	s.answer("n1", 2, 0, three)
 	s.answer("n3", 1, 0, three)
-	s.wantState("while n3 may take entries", 2, Recovering, "n3")
+	s.wantState("while n3 may take entries", 2, recovering, "n3")
 	s.answer("n3", 2, 0, three)
 	s.wantState("with all voters in the term", 2, "", "n1", "n3")
 }
@@ -302,12 +306,12 @@ func TestClusterIsNotNewWithAnEntryOrAfterARestart(t *testing.T) {
 	s.answer("n3", 0, 0, three)
 	s.answer("n1", 2, 0, three)
 	s.answer("n3", 2, 1, three)
-	s.wantState("with an entry at n3", 2, Recovering)
+	s.wantState("with an entry at n3", 2, recovering)
 
 	s, _ = soloEmpty(t, three, Settings{Start: Restart})
 	s.answer("n1", 0, 0, three)
 	s.answer("n3", 0, 0, three)
-	s.wantState("if the node has run before", 1, Recovering)
+	s.wantState("if the node has run before", 1, recovering)
 }
 
 func TestNewMemberNeedsOnlyALeaderAndItsQuorum(t *testing.T) {
@@ -321,26 +325,42 @@ func TestNewMemberNeedsOnlyALeaderAndItsQuorum(t *testing.T) {
 	s.answerAsLeader(3, config) // an earlier reply
 	s.answer("n3", 4, 4, config)
 	s.answer("n4", 6, 5, config)
-	s.wantState("if the leader may have been deposed", 0, Recovering, "n5", "n6")
+	s.wantState("if the leader may have been deposed", 0, recovering, "n5", "n6")
 	wantSentTo[RecoveryRequest](t, "a timeout later", s.wait(soloTimeout), "n1", "n3", "n4", "n5", "n6")
 	s.answer("n5", 5, 5, config)
-	s.wantState("with a quorum", 5, Recovering)
+	s.wantState("with a quorum", 5, recovering)
 	if s.votes() {
 		t.Error("the node votes without the leader's log") // a voter of old may still campaign
 	}
+}
+
+// With less, the node would still take itself for a voter, and could elect another former one.
+func TestNonVoterNeedsTheLogThatRemovesIt(t *testing.T) {
+	s, _ := soloEmpty(t, three, Settings{})
+	removal := Entry{Index: 2, Term: 5, Config: configFromText(2, "n1, learners n2")}
+	reply := s.recoveryReply(5, "n1")
+	reply.NonVoter, reply.Config = true, *removal.Config
+	s.receiveIn(5, "n1", reply)
+	s.receive("n1", core.AppendRequest{Entries: []Entry{{Index: 1, Term: 5}}})
+	s.restart()
+	s.wait(0)
+	s.wantState("with an entry of the term", 5, "(recovering to 2)")
+	s.receive("n1", core.AppendRequest{PrevIndex: 1, PrevTerm: 5, Entries: []Entry{removal}})
+	s.wait(0)
+	s.wantState("with the configuration", 5, "")
 }
 
 func TestNonVoterDeposesNoLeader(t *testing.T) {
 	s, _ := soloEmpty(t, "n1 n3", Settings{})
 	s.answer("n1", 5, 5, "n1 n3")
 	s.answer("n3", 5, 5, "n1 n3")
-	s.wantState("without a leader's reply", 0, Recovering)
+	s.wantState("without a leader's reply", 0, recovering)
 
 	s.disk.Term = 5 // as if a leader had replied
 	s.restart()
 	s.answer("n1", 5, 0, "n1 n3")
 	s.answer("n3", 5, 0, "n1 n3")
-	s.wantState("if the initial voters are empty", 5, Recovering)
+	s.wantState("if the initial voters are empty", 5, recovering)
 }
 
 func TestWipedLearnerSkipsTheTicketsThatItsLeaderKnows(t *testing.T) {
@@ -378,7 +398,7 @@ func TestReplyToARecoveringNode(t *testing.T) {
 
 	s = soloWiped(t)
 	ask(s, 9, "n3")
-	s.wantState("when a recovering node is asked", 9, Recovering)
+	s.wantState("when a recovering node is asked", 9, recovering)
 }
 
 func TestInvalidRecoveryRepliesAreRefused(t *testing.T) {
@@ -396,7 +416,7 @@ func TestInvalidRecoveryRepliesAreRefused(t *testing.T) {
 }
 
 // If the leader failed, such a voter would wait for a leader that cannot be elected without it.
-func TestNewVoterNeedsAnEntryOfTheTerm(t *testing.T) {
+func TestNewVoterMustHaveRecovered(t *testing.T) {
 	s := newSolo(t, "n1", "n1 n2, learners n3", Settings{})
 	s.elect()
 	s.waitForReplies()
@@ -408,6 +428,14 @@ func TestNewVoterNeedsAnEntryOfTheTerm(t *testing.T) {
 	s.wantConfig("without the no-op", "n1 n2, learners n3")
 	s.acknowledge("n3")
 	s.wantConfig("with the no-op", "n1 n2 n3, outgoing n1 n2")
+
+	s = soloLeader(t, "n1", Settings{})
+	s.change(AddVoter, "n2")
+	s.flush()
+	s.receive("n2", core.AppendReply{Success: true, Match: 2})
+	s.wantConfig("without the configuration", "n1, learners n2")
+	s.acknowledge("n2")
+	s.wantConfig("with the configuration", "n1 n2, outgoing n1")
 }
 
 // wipe restarts a node of a cluster on an empty disk.
@@ -444,7 +472,7 @@ func TestVoterThatWasAddedRecoversToo(t *testing.T) {
 		c.partition()
 		c.want("a read with n1", nil, c.read("n2", 5*time.Second))
 		c.run(time.Second)
-		if s := c.nodes["n3"].Status(); s.VotedFor == Recovering || len(c.machine["n2"]) != 1 {
+		if s := c.nodes["n3"].Status(); IsRecovering(s.VotedFor) || len(c.machine["n2"]) != 1 {
 			t.Errorf("after %s, n3 is at %+v, and n2 has %v", kind, s, c.machine["n2"])
 		}
 	}

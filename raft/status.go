@@ -24,7 +24,7 @@ type Status struct {
 	Snapshot      Index         // the last index of the newest snapshot on disk
 	Configuration Configuration // the latest in the log, committed or not
 	// Awaited are the nodes that must answer before this one can vote, or before the first election
-	// of a new cluster (recovery.go). Until a node may vote, its VotedFor is [Recovering].
+	// of a new cluster (recovery.go). [IsRecovering] tells from VotedFor whether the node may vote.
 	Awaited []NodeID
 
 	RoundTrip       RoundTrip

@@ -34,7 +34,7 @@ func (d *Driver[C, R]) withRecovery(err error) error {
 		return err
 	}
 	s := d.replica.Node.Status()
-	waits := s.VotedFor == raft.Recovering || len(s.Awaited) > 0
+	waits := raft.IsRecovering(s.VotedFor) || len(s.Awaited) > 0
 	if !waits || s.HasLeader || s.Failed {
 		return err
 	}

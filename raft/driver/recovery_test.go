@@ -42,7 +42,7 @@ func TestErrorNamesTheAwaitedNodes(t *testing.T) {
 	inBubble(t, "for a leader", func(t *testing.T) {
 		settings, storage := three, &disk{}
 		settings.Start = raft.Restart
-		vote := raft.HardState{Term: 1, VotedFor: raft.Recovering}
+		vote := raft.HardState{Term: 1, VotedFor: "(recovering to 0)"}
 		if err := errors.Join(storage.Write(raft.Update{HardState: &vote}), storage.Sync()); err != nil {
 			t.Fatal(err)
 		}

@@ -65,7 +65,7 @@ func (w *world) recordOutcome(m *member, o raft.Outcome) error {
 // the history.
 func (w *world) check(i int, before raft.View) error {
 	v, id := &w.members[i].view, name(i)
-	hasVoted := before.VotedFor != "" && before.VotedFor != raft.Recovering
+	hasVoted := before.VotedFor != "" && !raft.IsRecovering(before.VotedFor)
 	changedVote := v.Term == before.Term && hasVoted && v.VotedFor != before.VotedFor
 	if v.Term < before.Term || changedVote {
 		return fmt.Errorf("%s went back from %+v to %+v", id, before.HardState, v.HardState)

@@ -17,7 +17,7 @@ func TestWipedVoter(t *testing.T) {
 
 // Only n1 and n2 had an acknowledged write, and n2 may crash while it recovers.
 func TestWipedCopy(t *testing.T) {
-	b := Bounds{Terms: 3, Writes: 1, Wipes: 1, Crashes: 1, InFlight: 8}
+	b := Bounds{Terms: 3, Writes: 1, LongWrites: true, Wipes: 1, Crashes: 1, InFlight: 8}
 	b.Prefix = answered + "; n2 loses"
 	t.Run("while it asks", func(t *testing.T) { explore(t, b, 6, 14) })
 	b.Prefix += "; n2 -> n1: RecoveryRequest; n2 -> n3: RecoveryRequest" +
@@ -51,7 +51,7 @@ func TestFounding(t *testing.T) {
 func TestWipedNonVoter(t *testing.T) {
 	b := Bounds{Terms: 2, Ticks: 1, Wipes: 1, InFlight: 12}
 	b.Changes = []raft.Change{replace("n1")}
-	b.Prefix = changing + "; n1 -> n2: AppendRequest; n2 -> n1: AppendReply; n2 loses" +
-		"; n2 -> n1: RecoveryRequest; n1 -> n2: RecoveryReply"
+	b.Prefix = changing + "; n1 -> n2: AppendRequest in term 1, commit 1, after 1 of term 1: (2" +
+		"; n2 -> n1: AppendReply; n2 loses; n2 -> n1: RecoveryRequest; n1 -> n2: RecoveryReply"
 	explore(t, b, 5, 12)
 }

@@ -278,7 +278,7 @@ func (w *world) wipe(i int) error {
 // mayWipe reports whether no other member is recovering from a wipe.
 func (w *world) mayWipe(i int) bool {
 	return !slices.ContainsFunc(w.history.lost, func(l lostLog) bool {
-		return l.of != name(i) && w.members[number(l.of)].view.VotedFor == raft.Recovering
+		return l.of != name(i) && raft.IsRecovering(w.members[number(l.of)].view.VotedFor)
 	})
 }
 
@@ -413,7 +413,7 @@ func (w *world) lost(p envelope) bool {
 	case raft.RecoveryRequest:
 		return false // it is answered in any term
 	case raft.RecoveryReply:
-		return v.VotedFor != raft.Recovering
+		return !raft.IsRecovering(v.VotedFor)
 	}
 	return p.Term < v.Term
 }

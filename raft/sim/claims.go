@@ -94,6 +94,7 @@ func (c *Cluster[C, R]) checkClaims(from *member[C, R], messages []raft.Message)
 		c.checkBody(m)
 		c.checkTold(m)
 		c.checkPromise(m)
+		c.checkDebts(m)
 	}
 }
 

@@ -48,7 +48,6 @@ type Cluster[C, R any] struct {
 	diskRNG     *rand.Rand // draws disk faults
 	addressRNG  *rand.Rand // draws addresses; nil if changes have none
 	busy        *rand.Rand // draws the delays of the Busy fault; nil if it is off
-	afterWipe   raft.Start // raft.UnknownStart, unless a test turns the recovery off
 	mixed       *mixer     // nil if all nodes have the same settings
 	overlap     overlap
 	stalls      stalls
@@ -61,7 +60,10 @@ type Cluster[C, R any] struct {
 	wires       map[link]*wire
 	onRead      func(raft.NodeID) // see rejoinNextReader
 	// stranded is the node that the Strandings fault has partitioned off with the leader, if any.
-	stranded  raft.NodeID
+	stranded raft.NodeID
+	// skipsRecovery is set by the test that shows what wipes do without the recovery.
+	skipsRecovery bool
+
 	calm      bool // fault injection has stopped
 	eventsNow int  // events run at the current virtual time
 	turns     int  // the nodes that are in the middle of their turns
@@ -76,6 +78,7 @@ type member[C, R any] struct {
 	seed        uint64     // the same until a wipe: safety must not rely on a fresh seed
 	start       raft.Start // FirstStart until the node is wiped
 	disk        Disk
+	debts       debts
 	lostDisks   []raft.Saved // what the node had when it was wiped
 	full        bool         // the disk is full
 	clock       clock

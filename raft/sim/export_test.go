@@ -19,5 +19,5 @@ func (c *Cluster[C, R]) LocalTime(id raft.NodeID) time.Duration {
 	return c.member(id).clock.localTime(c.now)
 }
 
-// StartAfterWipes sets what a wiped node is told about its start.
-func (c *Cluster[C, R]) StartAfterWipes(start raft.Start) { c.afterWipe = start }
+// SkipRecovery makes wiped nodes vote at once, and lets the run go on until that has done harm.
+func (c *Cluster[C, R]) SkipRecovery() { c.skipsRecovery = true }

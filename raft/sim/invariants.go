@@ -141,7 +141,7 @@ func (c *Cluster[C, R]) monotonic(m *member[C, R], v raft.View) {
 // crashes (§5.2).
 func (c *Cluster[C, R]) oneVotePerTerm(m *member[C, R], v raft.View) {
 	hasForgotten := v.VotedFor == "" && len(m.lostDisks) > 0
-	if hasForgotten || v.VotedFor == raft.Recovering {
+	if hasForgotten || raft.IsRecovering(v.VotedFor) {
 		return // only a second vote would be wrong
 	}
 	key := vote{m.id, v.Term}

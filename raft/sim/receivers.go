@@ -12,7 +12,7 @@ import (
 func (c *Cluster[C, R]) checkReceiver(m raft.Message, before *raft.View, after *raft.Status) {
 	_, isAppend := m.Body.(core.AppendRequest)
 	_, isRecoveryReply := m.Body.(raft.RecoveryReply)
-	isAsking := before.Term == 0 && before.VotedFor == raft.Recovering
+	isAsking := before.Term == 0 && raft.IsRecovering(before.VotedFor)
 	var rule string
 	switch {
 	case after.Failed || isRecoveryReply:
@@ -37,7 +37,7 @@ func (c *Cluster[C, R]) checkReceiver(m raft.Message, before *raft.View, after *
 // haveSameState compares the role and the state of Figure 2.
 func haveSameState(a, b *raft.Status) bool {
 	haveSameLog := a.Last == b.Last && a.LastTerm == b.LastTerm && a.Commit == b.Commit
-	hasRecovered := a.VotedFor == raft.Recovering && b.VotedFor == ""
+	hasRecovered := raft.IsRecovering(a.VotedFor) && b.VotedFor == ""
 	haveSameVote := a.VotedFor == b.VotedFor || hasRecovered
 	return haveSameLog && a.Term == b.Term && haveSameVote && a.Role == b.Role
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"maelraft/raft"
+	"maelraft/raft/core"
 	"maelraft/raft/internal/oracle"
 )
 
@@ -20,13 +21,49 @@ func (c *Cluster[C, R]) Wipe(id raft.NodeID) {
 	}
 	c.note("%s loses its disk", id)
 	m.lostDisks = append(m.lostDisks, m.durable())
-	m.seed, m.start, m.full = c.diskRNG.Uint64(), c.afterWipe, false
+	if !c.skipsRecovery {
+		m.start = raft.UnknownStart
+		c.recordDebts(m)
+	}
+	m.seed, m.full = c.diskRNG.Uint64(), false
 	c.replaceDisk(m)
 
 	// An election that the node has not won has ended, and its votes count for nothing.
 	maps.DeleteFunc(c.known.votes, func(v vote, candidate raft.NodeID) bool {
 		return candidate == id && c.known.leaders[v.term] != id
 	})
+}
+
+// debts is what a wiped node must make up for (raft/DIVERGENCE.md).
+type debts struct {
+	term  raft.Term // of the last leader before the wipe, which the node may have elected
+	entry position  // the last committed one that the node had stored as a voter
+}
+
+func (c *Cluster[C, R]) recordDebts(m *member[C, R]) {
+	m.debts.term = c.known.lastElected
+	for _, e := range slices.Backward(c.known.committed) {
+		if m.hasStored(e) && c.committedAt(e.Index).Votes(m.id) {
+			m.debts.entry = position{e.Index, e.Term}
+			return
+		}
+	}
+}
+
+// checkDebts checks the messages by which a wiped node could undo what it has forgotten.
+func (c *Cluster[C, R]) checkDebts(m claim) {
+	owed := c.nodes[m.From].debts
+	switch m.Body.(type) {
+	case core.AppendReply, raft.ReadReply:
+		if m.Term < owed.term {
+			c.refute("a wiped node follows no deposed leader", m, "term %d had one", owed.term)
+		}
+	case core.VoteRequest, core.VoteReply:
+		isDenied := m.Body == core.VoteReply{}
+		if !isDenied && c.termAt(m.view, owed.entry.index) != owed.entry.term {
+			c.refute("a wiped node votes with what it had committed", m, "it lacks %+v", owed.entry)
+		}
+	}
 }
 
 // startWipes starts the Wipes fault. For half of the seeds, no node knows that its cluster is new.
@@ -63,7 +100,7 @@ func (c *Cluster[C, R]) intactNodes() []raft.NodeID {
 	return slices.DeleteFunc(slices.Clone(c.IDs), func(id raft.NodeID) bool {
 		m := c.nodes[id]
 		saved := m.durable()
-		isRecovering := saved.Lives == 0 || saved.VotedFor == raft.Recovering
+		isRecovering := saved.Lives == 0 || raft.IsRecovering(saved.VotedFor)
 		return len(m.lostDisks) > 0 && isRecovering
 	})
 }

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"testing"
 
-	"maelraft/raft"
 	"maelraft/raft/sim"
 )
 
@@ -19,7 +18,7 @@ func TestWipesNeedTheRecovery(t *testing.T) {
 	const limit = 1000
 	for seed := range uint64(limit) {
 		w := newWorkload(sim.DrawFrom(everyFault, seed, *span, sim.Wipes, sim.Wreckage))
-		w.StartAfterWipes(raft.FirstStart)
+		w.SkipRecovery()
 		var v *sim.Violation
 		if errors.As(w.run(), &v) && v.Rule == "leader completeness" {
 			t.Logf("seed %d: %v", seed, v)

@@ -59,7 +59,8 @@ func newTestNode[C any](
 	cfg := Config{
 		Cluster: backend.Cluster{ID: id, Nodes: three, Send: lose},
 		Settings: raft.Settings{
-			ID: raft.NodeID(id), Members: []raft.NodeID{"n1", "n2"}, Seed: uint64(id[1]),
+			Start: raft.FirstStart,
+			ID:    raft.NodeID(id), Members: []raft.NodeID{"n1", "n2"}, Seed: uint64(id[1]),
 		},
 		Service: s, Storage: &memory{}, Drops: drops.New(log), Log: log,
 	}

@@ -36,7 +36,8 @@ func startTrio(t *testing.T) *trio {
 	names, log := []string{"n1", "n2", "n3"}, slog.New(slog.DiscardHandler)
 	for i, name := range names {
 		settings := raft.Settings{
-			ID: raft.NodeID(name), Members: []raft.NodeID{"n1", "n2", "n3"}, Seed: uint64(i + 1),
+			Start: raft.FirstStart,
+			ID:    raft.NodeID(name), Members: []raft.NodeID{"n1", "n2", "n3"}, Seed: uint64(i + 1),
 		}
 		n, err := New(node.Config{
 			Cluster: backend.Cluster{ID: name, Nodes: names, Send: c.sender(t, name)},
