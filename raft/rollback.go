@@ -90,7 +90,7 @@ func (r *replica) isForgotten(e *Entry) bool {
 func (r *replica) skipForgottenTickets(forgotten Ticket) {
 	start := "started from an old copy of its data"
 	if r.rollback.wasEmpty {
-		start = "restarted without its data" // a Maelstrom node matches these words
+		start = "restarted without its data" // and its caller has claimed a first start
 	}
 	if !r.hasRecoveryTerm() { // a recovery makes up for what the node has forgotten
 		r.log(slog.LevelWarn, "this node has "+start+", and may have forgotten votes and "+

@@ -159,9 +159,11 @@ func TestLogsExplainTheSuccessorOfADeafLeader(t *testing.T) {
 	})
 }
 
-// A node that has restarted without its data says so, with or without a directory.
+// A node that has restarted without its data says so, and when it votes again, with or without a
+// directory.
 func TestLogsExplainARestartWithoutData(t *testing.T) {
-	const want = `this node has restarted without its data, .* add an empty node"`
+	const want = `(?s)this node has started without data, and does not vote yet" node=n2.*` +
+		`this node has the leader's log, so it votes" node=n2`
 	for _, hasDir := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
 			withNewDir := func() (o Options) {
@@ -181,8 +183,8 @@ func TestLogsExplainARestartWithoutData(t *testing.T) {
 			c.close()
 
 			text := log.text.String()
-			if !regexp.MustCompile(want).MatchString(text) || strings.Contains(text, "old copy") {
-				t.Errorf("want %s, and no old copy, in\n%s", want, text)
+			if !regexp.MustCompile(want).MatchString(text) || strings.Contains(text, "forgotten") {
+				t.Errorf("want %s, and no warning of forgotten votes, in\n%s", want, text)
 			}
 		})
 	}
