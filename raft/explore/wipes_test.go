@@ -15,14 +15,26 @@ func TestWipedVoter(t *testing.T) {
 	explore(t, b, 7, 14)
 }
 
-// Only n1 and n2 had an acknowledged write, and n2 may crash while it recovers.
+// Only n1 and n2 had an acknowledged write. n3 campaigns, and n2 may crash while it recovers.
 func TestWipedCopy(t *testing.T) {
-	b := Bounds{Terms: 3, Writes: 1, LongWrites: true, Wipes: 1, Crashes: 1, InFlight: 8}
-	b.Prefix = answered + "; n2 loses"
-	t.Run("while it asks", func(t *testing.T) { explore(t, b, 6, 14) })
-	b.Prefix += "; n2 -> n1: RecoveryRequest; n2 -> n3: RecoveryRequest" +
-		"; n1 -> n2: RecoveryReply; n3 -> n2: RecoveryReply"
-	t.Run("in its new term", func(t *testing.T) { explore(t, b, 6, 14) })
+	const (
+		wiped = answered + "; n3 times out; n2 loses"
+		asked = wiped + "; n2 -> n1: RecoveryRequest; n2 -> n3: RecoveryRequest" +
+			"; n1 -> n2: RecoveryReply; n3 -> n2: RecoveryReply"
+		askedAgain = asked + "; n2 times out; n2 -> n1: RecoveryRequest; n2 -> n3: RecoveryRequest" +
+			"; n1 -> n2: RecoveryReply; n3 -> n2: RecoveryReply"
+	)
+	for name, prefix := range map[string]string{
+		"while it asks":   wiped + "; n3 times out",
+		"in its new term": asked + "; n3 times out; n3 times out",
+		"asking again":    askedAgain + "; n3 times out",
+	} {
+		t.Run(name, func(t *testing.T) {
+			b := Bounds{Terms: 3, Writes: 1, LongWrites: true, Wipes: 1, Crashes: 1, InFlight: 14}
+			b.Prefix = prefix
+			explore(t, b, 6, 14)
+		})
+	}
 }
 
 // n3 has helped to depose n1, which has not noticed, and has a write to replicate.
