@@ -47,7 +47,7 @@ const (
 	Stalls                         // state machines stop for seconds, also in a restore
 	Maintenance                    // nodes shut down gracefully, or take early snapshots
 	Rejoins                        // a node is removed and added again, and its messages are late
-	Wipes                          // a minority loses its disks; no set below contains this kind
+	Wipes                          // a minority loses its disks; in no set, and excludes Wreckage
 )
 
 var faultNames = strings.Fields(`loss duplicates reorder spikes oneway bridge ring minority majority leak pauses torn kills killall
@@ -174,6 +174,9 @@ func (s Swarm) Only(faults Faults) Swarm {
 	s.Faults &= faults
 	if !s.Faults.has(Reorder) {
 		s.Network.Distribution = Constant
+	}
+	if s.Faults.has(Wipes) {
+		s.Faults &^= Wreckage // a wiped voter needs all other voters
 	}
 	if !s.Faults.has(Members) {
 		s.Spare = 0
