@@ -6,7 +6,7 @@ import (
 	"maelraft/raft/core"
 )
 
-// A node that has lost its storage can return under its ID only if all other voters answer it
+// A voter that has lost its storage can return under its ID only if all other voters answer it
 // (recovery.go). It can always keep its name: once the old member is removed, it joins as a new
 // incarnation, such as "n3@00000000000000a7" (NodeID.WithIncarnation). The incarnation of a member
 // lasts as long as its storage, whereas Saved.Lives counts the restarts on that storage.

@@ -122,7 +122,7 @@ func (r *replica) isReadyFor(target *Configuration, newVoters []NodeID) bool {
 		if !isHealthy(id) {
 			return false
 		}
-		if id != r.ID && !r.hasRecovered(r.Progress(id)) {
+		if !r.hasRecovered(r.Progress(id)) {
 			return false // it would wait for a leader that cannot be elected without it
 		}
 	}

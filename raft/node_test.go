@@ -156,6 +156,8 @@ func TestValidationErrorsNameOneCause(t *testing.T) {
 		"ChunkBytes must not be negative, got -1": settings(Settings{ChunkBytes: -1}),
 		"MinElectionTimeout must be at least 1ms": settings(Settings{MinElectionTimeout: 1}),
 		"MaxElectionTimeout must be at least Min": settings(Settings{MaxElectionTimeout: 1}),
+		"FirstStart or Restart, got -1":           settings(Settings{Start: -1}),
+		"FirstStart or Restart, got 3":            settings(Settings{Start: Restart + 1}),
 		"Heartbeat must be at most half":          settings(Settings{Heartbeat: time.Second}),
 		`unknown change kind "evict"`:             change("evict", "a"),
 		"at most one node, got 2":                 change(Lead, "a", "b"),

@@ -18,6 +18,8 @@ import (
 //  2. It follows a leader, but neither votes nor campaigns, until its log has an entry of that term
 //     or a later one. If instead all voters have empty logs, the cluster is new, and it stops
 //     waiting.
+//
+// In a new cluster, no node campaigns until all voters have stopped waiting (awaitsFounders).
 
 // recoveringVote is the format of the vote that a recovering node stores, with recovery.index. Every
 // storage keeps the vote, so a restart does not end the wait.
@@ -40,8 +42,8 @@ type recovery struct {
 func (r *replica) startRecovery(saved Saved) {
 	isEmpty := saved.Lives == 0 && saved.Term == 0
 	if !isEmpty && !IsRecovering(saved.VotedFor) {
-		if r.settings.Start == UnknownStart && saved.Term > 0 && r.Log.Last() == 0 {
-			r.awaitFounders() // it has found the cluster new in an earlier run
+		if r.settings.Start == UnknownStart && saved.Term > 0 {
+			r.awaitFounders() // in case it has found the cluster new in an earlier run
 		}
 		return
 	}
@@ -68,7 +70,8 @@ func (r *replica) hasNothingToForget() bool {
 // isRecovering reports whether the node may have forgotten a vote or an entry.
 func (r *replica) isRecovering() bool { return r.recovery.waits }
 
-// hasRecoveryTerm reports whether the node has taken the first step in this run, or resumed it.
+// hasRecoveryTerm reports whether the node has taken the first step in this run, or has resumed
+// the second. That stays so after the recovery has ended.
 func (r *replica) hasRecoveryTerm() bool { return r.recovery.term > 0 }
 
 // markRecovery must follow each change of the term, which clears the vote.
@@ -103,7 +106,7 @@ func (r *replica) screenForRecovery(m core.Message) (proceeds bool) {
 func (r *replica) advanceRecovery() {
 	v := &r.recovery
 	if !r.hasRecoveryTerm() {
-		v.term, v.index = v.poll.target(r.ID)
+		v.term, v.index = v.poll.target(r.ID, r.mayFound())
 		if !r.hasRecoveryTerm() {
 			r.askVoters()
 			return
@@ -135,7 +138,7 @@ func (r *replica) mayFound() bool {
 	if r.settings.Start == Restart {
 		return false // all nodes may have lost their data
 	}
-	return r.Log.Last() == 0 && r.recovery.poll.newest.LastIndex == 0 && r.Config.Votes(r.ID)
+	return r.Log.Last() == 0 && r.Config.Votes(r.ID)
 }
 
 // found ends the recovery in a new cluster.
@@ -172,9 +175,7 @@ func (r *replica) awaitFounders() { r.recovery.founders = except(r.Config.Voters
 
 // recordFounder records that a node takes part in elections, and so is not recovering.
 func (r *replica) recordFounder(id NodeID) {
-	if len(r.recovery.founders) > 0 {
-		r.recovery.founders = except(r.recovery.founders, []NodeID{id})
-	}
+	r.recovery.founders = except(r.recovery.founders, []NodeID{id})
 }
 
 // awaitsFounders reports whether the first election of a new cluster must wait. A voter that is
@@ -190,6 +191,8 @@ func (r *replica) fillRecovery(s *Status) {
 	if !r.isPolling() {
 		return
 	}
-	s.Awaited = v.poll.missing(r.ID, v.term)
+	if !r.hasRecoveryTerm() || !v.poll.hasSeenEntries() {
+		s.Awaited = v.poll.missing(r.ID, v.poll.terms, v.term)
+	}
 	s.Configuration.Addresses = v.poll.newest.Config.Addresses // the network needs them for the poll
 }

@@ -21,6 +21,8 @@ type RecoveryReply struct {
 	LastIndex Index
 	LastTerm  Term
 	Config    Configuration // the latest in the log
+	// Recovering says that the sender may have forgotten terms and entries too.
+	Recovering bool
 	// NonVoter says that the sender leads, has committed Config and an entry of its term, and that
 	// the receiver has no vote in Config.
 	NonVoter bool
@@ -30,8 +32,11 @@ type RecoveryReply struct {
 
 // poll is what a recovering node has learned since it started.
 type poll struct {
-	terms  map[NodeID]Term // the highest that each node has reported
-	newest RecoveryReply   // the one with the most up-to-date log
+	// These have the highest term that each node has reported: in any reply, in one without
+	// Recovering, and in one with an empty log.
+	terms, intactTerms, emptyTerms map[NodeID]Term
+
+	newest RecoveryReply // the one with the most up-to-date log
 	// leader is the reply with NonVoter that has the highest term, which is leaderTerm.
 	leader     RecoveryReply
 	leaderTerm Term
@@ -41,7 +46,10 @@ type poll struct {
 }
 
 func newPoll(own *Configuration) poll {
-	return poll{terms: map[NodeID]Term{}, newest: RecoveryReply{Config: *own}}
+	return poll{
+		terms: map[NodeID]Term{}, intactTerms: map[NodeID]Term{}, emptyTerms: map[NodeID]Term{},
+		newest: RecoveryReply{Config: *own},
+	}
 }
 
 func (p *poll) startRound() { p.asked, p.prompted = nil, nil }
@@ -49,6 +57,12 @@ func (p *poll) startRound() { p.asked, p.prompted = nil, nil }
 // record adds a reply to this start's request.
 func (p *poll) record(m core.Message, reply RecoveryReply) {
 	p.terms[m.From] = max(p.terms[m.From], m.Term)
+	if !reply.Recovering {
+		p.intactTerms[m.From] = max(p.intactTerms[m.From], m.Term)
+	}
+	if reply.LastIndex == 0 {
+		p.emptyTerms[m.From] = max(p.emptyTerms[m.From], m.Term)
+	}
 	isLonger := reply.LastTerm == p.newest.LastTerm && reply.LastIndex > p.newest.LastIndex
 	if reply.LastTerm > p.newest.LastTerm || isLonger {
 		p.newest = reply
@@ -64,48 +78,54 @@ func (p *poll) otherVoters(self NodeID) []NodeID {
 	return except(with(g.Voters, g.Outgoing), []NodeID{self})
 }
 
-// missing returns the other voters that have not replied in the given term or a later one.
-func (p *poll) missing(self NodeID, least Term) []NodeID {
+// missing returns the other voters that have not reported the given term or a later one.
+func (p *poll) missing(self NodeID, reported map[NodeID]Term, least Term) []NodeID {
 	return slices.DeleteFunc(p.otherVoters(self), func(id NodeID) bool {
-		term, hasReplied := p.terms[id]
+		term, hasReplied := reported[id]
 		return hasReplied && term >= least
+	})
+}
+
+// hasIntactQuorum reports whether nodes that have forgotten nothing, and have reported no later term
+// than the given one, are a quorum. Such a quorum knows of every leader and every change of voters.
+func (p *poll) hasIntactQuorum(g *Configuration, most Term) bool {
+	return g.Quorum(func(id NodeID) bool {
+		term, hasReplied := p.intactTerms[id]
+		return hasReplied && term <= most
 	})
 }
 
 // target returns the term and the index that a node's log must reach. No forgotten vote or
 // acknowledgement counts in that term. It is zero if the replies do not show one yet.
-func (p *poll) target(self NodeID) (Term, Index) {
-	if p.confirmsLeader() {
+func (p *poll) target(self NodeID, mayFound bool) (Term, Index) {
+	if p.hasIntactQuorum(&p.leader.Config, p.leaderTerm) {
 		return p.leaderTerm, p.leader.Config.Index // without a vote, it need not depose the leader
 	}
 	// Any voter may be a candidate that holds a forgotten vote, so a quorum is not enough.
-	if !p.newest.Config.Votes(self) || len(p.missing(self, 0)) > 0 {
+	if !p.newest.Config.Votes(self) || len(p.missing(self, p.terms, 0)) > 0 {
 		return 0, 0
 	}
 	var highest Term
 	for _, term := range p.terms {
 		highest = max(highest, term)
 	}
+	seemsNew := mayFound && !p.hasSeenEntries()
+	if !seemsNew && !p.hasIntactQuorum(&p.newest.Config, highest) {
+		return 0, 0
+	}
 	return highest + 1, 0
 }
 
-// confirmsLeader reports whether a leader has replied with NonVoter, and had not been deposed when
-// the recovering node started.
-func (p *poll) confirmsLeader() bool {
-	return p.leaderTerm > 0 && p.leader.Config.Quorum(func(id NodeID) bool {
-		term, hasReplied := p.terms[id]
-		return hasReplied && term <= p.leaderTerm
-	})
-}
+func (p *poll) hasSeenEntries() bool { return p.newest.LastIndex > 0 }
 
-// showsNewCluster reports whether voters without entries can get none from before the recovery.
-// The recovering node may have been their leader, and its entries may still be in flight. So they
-// must have reached its new term, unless all were in term 0 and so had elected no leader.
+// showsNewCluster reports whether the voters have no entries from before the recovery, and can get
+// none. The recovering node may have been their leader, and its entries may still be in flight. So
+// they must have reached its new term, unless all were in term 0 and so had elected no leader.
 func (p *poll) showsNewCluster(self NodeID, recoveryTerm Term) bool {
 	if recoveryTerm == 1 {
-		return len(p.missing(self, 0)) == 0
+		return len(p.missing(self, p.emptyTerms, 0)) == 0
 	}
-	return len(p.missing(self, recoveryTerm)) == 0
+	return len(p.missing(self, p.emptyTerms, recoveryTerm)) == 0
 }
 
 // isPolling reports whether a recovering node needs further replies.
@@ -163,7 +183,8 @@ func (r *replica) handleRecoveryRequest(m core.Message, request RecoveryRequest)
 	r.askSender(m.From)
 	r.Send(m.From, RecoveryReply{
 		Nonce: request.Nonce, LastIndex: r.Log.Last(), LastTerm: r.Log.LastTerm(), Config: *r.Config,
-		NonVoter: r.hasCommittedConfig() && !r.Config.Votes(m.From), Seq: r.lastAccepted(m.From),
+		Recovering: r.isRecovering(), Seq: r.lastAccepted(m.From),
+		NonVoter: r.hasCommittedConfig() && !r.Config.Votes(m.From),
 	})
 }
 

@@ -128,7 +128,7 @@ func TestRecoveryNeedsAllOtherVoters(t *testing.T) {
 	wantSentTo[RecoveryRequest](t, "a timeout later", s.wait(soloTimeout), "n1", "n3", "n4", "n5")
 	s.answer("n1", 7, 3, five)
 	s.answer("n1", 4, 3, five) // an earlier reply
-	wantSentTo[RecoveryRequest](t, "with all replies", s.answer("n5", 1, 0, five))
+	s.answer("n5", 1, 0, five)
 	s.wantState("with all replies", 8, recovering)
 }
 
@@ -149,6 +149,42 @@ func TestRecoveryAsksTheNewestVoters(t *testing.T) {
 	wantSentTo[RecoveryRequest](t, "for a later term", s.answer("n4", 3, 3, "n2 n4 n6"), "n6")
 	s.answer("n6", 3, 3, "n2 n4 n6")
 	s.wantState("with all replies", 4, recovering)
+}
+
+// answerAsWiped has a peer reply that is recovering too.
+func (s *solo) answerAsWiped(from NodeID, term Term) {
+	s.Helper()
+	reply := s.recoveryReply(0, three)
+	reply.Recovering = true
+	s.receiveIn(term, from, reply)
+}
+
+// n1 has been away, while n2 and n3 have elected another leader and added voters.
+func TestWipedNodesDoNotVouchForAnOutdatedOne(t *testing.T) {
+	s, _ := soloEmpty(t, three, Settings{})
+	s.answer("n1", 1, 1, three)
+	s.answerAsWiped("n3", 0)
+	s.wantState("as a voter", 0, recovering)
+
+	s, _ = soloEmpty(t, "n1 n3 n4", Settings{})
+	s.answerAsLeader(1, "n1 n3 n4, learners n2")
+	s.answerAsWiped("n3", 0)
+	s.wantState("as a learner", 0, recovering, "n4")
+
+	s, _ = soloEmpty(t, three, Settings{Start: Restart})
+	s.answerAsWiped("n1", 0)
+	s.answerAsWiped("n3", 0)
+	s.wantState("if all initial voters are wiped", 0, recovering)
+}
+
+// The others would wait for this node before their first election.
+func TestClusterIsNewIfItsOnlyEntryIsWiped(t *testing.T) {
+	s, _ := soloEmpty(t, three, Settings{})
+	s.answer("n1", 2, 2, three)
+	s.answer("n3", 2, 0, three)
+	s.answer("n3", 3, 0, three)
+	s.answerAsWiped("n1", 3)
+	s.wantState("with all voters empty", 3, "", "n1", "n3")
 }
 
 func TestRecoveryIgnoresRepliesToAnEarlierStart(t *testing.T) {
@@ -181,7 +217,7 @@ func TestAskingNodeOnlyAsksAndAnswers(t *testing.T) {
 		}
 		sent = s.receiveIn(3, "n1", RecoveryRequest{Nonce: 7})
 		wantSentTo[RecoveryRequest](t, "when it is asked", sent[:1], "n1")
-		if reply := firstSent[RecoveryReply](t, sent); reply.Nonce != 7 {
+		if reply := firstSent[RecoveryReply](t, sent); reply.Nonce != 7 || !reply.Recovering {
 			t.Errorf("the reply is %+v", reply)
 		}
 		s.wantState("after all messages", 0, recovering, "n1", "n3")
@@ -244,8 +280,8 @@ func TestRestartDoesNotEndTheRecovery(t *testing.T) {
 
 func TestNewClusterIsFoundInOneRound(t *testing.T) {
 	s, _ := soloEmpty(t, "n2 n1 n3", Settings{FirstElection: time.Second})
-	s.answer("n1", 0, 0, "n2 n1 n3")
-	s.answer("n3", 0, 0, "n2 n1 n3")
+	s.answerAsWiped("n1", 0)
+	s.answerAsWiped("n3", 0)
 	s.wantState("with all replies", 1, "", "n1", "n3")
 	wantSentTo[PreVoteRequest](t, "before FirstElection", s.wait(time.Second-1))
 	wantSentTo[PreVoteRequest](t, "at the first voter", s.wait(1), "n1", "n3")
@@ -385,6 +421,7 @@ func TestReplyToARecoveringNode(t *testing.T) {
 	if !got.NonVoter || got.Seq != 9 || got.LastIndex != 3 || got.LastTerm != 2 {
 		t.Errorf("the reply to a learner is %+v", got)
 	}
+	wantSentTo[core.StaleReply](t, "for term 0", s.receiveIn(0, "n2", RecoveryRequest{}))
 	if ask(s, 0, "n2").NonVoter {
 		t.Error("a voter is told that it has no vote")
 	}

@@ -85,8 +85,8 @@ const (
 	// therefore elects its first leader once all initial voters are up.
 	UnknownStart Start = iota
 	// FirstStart says that no node with this ID has run in this cluster on another storage. The node
-	// votes at once, so a majority can start a new cluster. If it is false, the cluster may lose
-	// acknowledged commands.
+	// votes at once, so a majority can start a new cluster. If the claim is untrue, the cluster may
+	// lose acknowledged commands.
 	FirstStart
 	// Restart says that the node has run before. It asks as with UnknownStart, but never takes the
 	// cluster for a new one, not even if all nodes have lost their storage.

@@ -9,10 +9,11 @@ import (
 
 // Aliases for the types of package core, so that users need not import it.
 type (
-	// NodeID names a node. A node that has lost its storage can keep its name: remove the old
-	// member, and add id.WithIncarnation(n), where n is random and stored with the new data. Raft
-	// treats the two IDs as two nodes, and each drops the other's messages, so a transport may
-	// route by name. An old disk that is started again does not disturb the leader.
+	// NodeID names a node. A node that has lost its storage may return under its ID (see [Start]).
+	// A replacement can keep the name too: remove the old member, and add id.WithIncarnation(n),
+	// where n is random and stored with the new data. Raft treats the two IDs as two nodes, and
+	// each drops the other's messages, so a transport may route by name. An old disk that is
+	// started again does not disturb the leader.
 	NodeID        = core.NodeID
 	Term          = core.Term
 	Index         = core.Index

@@ -123,3 +123,18 @@ func TestNodeWithoutAnIDInInitWritesNoFile(t *testing.T) {
 		t.Errorf("the node has created %v", files)
 	}
 }
+
+// To the nodes, that looks like a new cluster, except for the numbers in init.
+func TestNodesRefuseIfAllHaveLostTheirFiles(t *testing.T) {
+	for _, ids := range [][]string{{"n1"}, three} {
+		asMaelstrom(t)
+		command := func() *exec.Cmd { return exec.Command(programPath()) }
+		p := startTest(t, command, ids...)
+		defer p.killAll()
+		p.wantOutcome("write_ok", "write", `"key":1,"value":1`)
+		p.killAll()
+		t.Setenv("TMPDIR", t.TempDir())
+		p.launchAll(command)
+		p.want("11", "n1", "read", `"key":1`)
+	}
+}

@@ -54,6 +54,22 @@ func TestErrorNamesTheAwaitedNodes(t *testing.T) {
 			t.Errorf("with a leader: %v", err)
 		}
 	})
+	inBubble(t, "before the first election", func(t *testing.T) {
+		storage := &disk{}
+		founded := raft.Update{HardState: &raft.HardState{Term: 1}}
+		if err := errors.Join(storage.Write(founded), storage.Sync()); err != nil {
+			t.Fatal(err)
+		}
+		wantEnd(t, apply(t, start(t, options{Settings: three, Storage: storage})), "b, c to answer")
+	})
+	inBubble(t, "after a first start", func(t *testing.T) {
+		settings := three
+		settings.Start = raft.FirstStart
+		err := apply(t, start(t, options{Settings: settings}))
+		if errors.As(err, new(*driver.RecoveryError)) {
+			t.Error(err)
+		}
+	})
 	inBubble(t, "for another cause", func(t *testing.T) {
 		settings := three
 		settings.ID = "d"

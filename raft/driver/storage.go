@@ -13,7 +13,8 @@ type Storage interface {
 	Load() (raft.Saved, error)
 	// Write records an update, as raft.Saved.With does. A snapshot replaces all entries up to its
 	// index; later entries stay only if the log contained its last entry. Entries replace the log
-	// from the index of the first one on. The caller does not modify the slices afterward.
+	// from the index of the first one on. The caller does not modify the slices afterward. A
+	// crash must not leave an update's Lives or Entries without its HardState.
 	Write(raft.Update) error
 	// Sync makes all earlier writes durable.
 	Sync() error

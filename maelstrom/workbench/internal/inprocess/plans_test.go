@@ -127,6 +127,41 @@ func TestOwnNodeSurvivesAWipedMinority(t *testing.T) {
 	}
 }
 
+// A wiped node that voted too early would elect a leader that has missed writes. Each round cuts
+// off a minority, and then wipes a node while the other copies of the new writes are away.
+func TestWipesLoseNoWrite(t *testing.T) {
+	first := testseed.Get(t)
+	for i := range max(short.Runs(*planCount/2), 1) {
+		seed := first + i
+		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
+			t.Parallel()
+			d := newDraws(seed)
+			d.nodes, d.seconds = oneOf(d, 3, 3, 5), 9
+			var plan strings.Builder
+			add := func(from, longest int, fault string, nodes ...int) {
+				fmt.Fprintf(&plan, "%dms %dms %s", from, from+d.IntN(longest), fault)
+				for _, n := range nodes {
+					fmt.Fprint(&plan, " n", n)
+				}
+				plan.WriteString("\n")
+			}
+			for _, at := range []int{1000, 5000} {
+				order := d.Perm(d.nodes)
+				behind, wiped, others := order[:d.nodes/2], order[d.nodes/2], order[d.nodes/2+1:]
+				add(at, 1500, "partition", behind...)
+				at += d.IntN(1000)
+				add(at, 300, "wipe", wiped)
+				add(at+d.IntN(400), 1500, oneOf(d, "partition", "kill"), others...)
+				add(at+300+d.IntN(1000), 100, "kill", wiped)
+			}
+			flags := fmt.Sprintf("%s --redeliver --final-reads --seed %d", d.flags(), seed)
+			if r, text := playPlan(t, plan.String(), flags); r.Verdict != checker.Valid {
+				t.Errorf("%s; the plan:\n%s\n%s", flags, &plan, text)
+			}
+		})
+	}
+}
+
 // The nodes need no majority for echo and unique-ids.
 func TestPlanWithoutAMajorityIsUnknown(t *testing.T) {
 	for _, workload := range workloads[:8] {
