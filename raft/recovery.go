@@ -15,9 +15,9 @@ import (
 //
 //  1. It asks the other voters for their terms and logs (recovery_poll.go), and ignores all other
 //     messages. It then moves to a term in which nothing that it has forgotten counts.
-//  2. It follows a leader, but neither votes nor campaigns, until its log has an entry of that term
-//     or a later one. If instead all voters have empty logs, the cluster is new, and it stops
-//     waiting.
+//  2. It follows a leader, but takes no part in elections or reads, until its log has an entry of
+//     that term or a later one. If instead all voters have empty logs, the cluster is new, and it
+//     stops waiting.
 //
 // In a new cluster, no node campaigns until all voters have stopped waiting (awaitsFounders).
 
@@ -96,6 +96,11 @@ func (r *replica) screenForRecovery(m core.Message) (proceeds bool) {
 		r.recordFounder(m.From)
 		r.askSender(m.From)
 		return !r.recovery.waits
+	case ReadRequest:
+		if r.recovery.waits && body.Round > maxPing {
+			r.askSender(m.From)
+			return false // the end of its log may omit what it has helped to commit
+		}
 	}
 	r.askSender(m.From)
 	// Before the first step ends, the sender may be a leader that the node has helped to depose.

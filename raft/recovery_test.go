@@ -386,6 +386,22 @@ func TestNonVoterNeedsTheLogThatRemovesIt(t *testing.T) {
 	s.wantState("with the configuration", 5, "")
 }
 
+// n2 and n3 were a quorum before the removal, of which n3 has not heard.
+func TestFormerVoterTakesNoPartInReads(t *testing.T) {
+	s, _ := soloEmpty(t, three, Settings{})
+	reply := s.recoveryReply(5, "n1")
+	reply.NonVoter, reply.Config.Index = true, 9
+	s.receiveIn(5, "n1", reply)
+	s.receive("n1", core.AppendRequest{Entries: []Entry{{Index: 1, Term: 5}}, Commit: 1})
+	wantSentTo[ReadReply](t, "for a read", s.receive("n3", ReadRequest{Round: maxPing + 1}))
+	wantSentTo[ReadReply](t, "for a ping", s.receive("n3", ReadRequest{Round: maxPing}), "n3")
+
+	read := s.read()
+	round := firstSent[ReadRequest](t, s.flush()).Round
+	s.receive("n3", ReadReply{Round: round, Index: 1})
+	s.wantPending("its own read", read)
+}
+
 func TestNonVoterDeposesNoLeader(t *testing.T) {
 	s, _ := soloEmpty(t, "n1 n3", Settings{})
 	s.answer("n1", 5, 5, "n1 n3")

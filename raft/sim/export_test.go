@@ -21,3 +21,6 @@ func (c *Cluster[C, R]) LocalTime(id raft.NodeID) time.Duration {
 
 // SkipRecovery makes wiped nodes vote at once, and lets the run go on until that has done harm.
 func (c *Cluster[C, R]) SkipRecovery() { c.skipsRecovery = true }
+
+// CanRecover reports whether the nodes that have lost no data can elect a leader.
+func (c *Cluster[C, R]) CanRecover() bool { return c.canRecoverWith(c.intactNodes()) }

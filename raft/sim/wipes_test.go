@@ -9,7 +9,19 @@ import (
 
 // A minority is wiped at any time, beside any other faults.
 func TestWipes(t *testing.T) {
-	campaignOf(t, sim.Wipes, 0, seedCount(), *span, newWorkload, (*workload).run)
+	campaignOf(t, sim.Wipes, 0, seedCount(), *span, newWorkload, (*workload).runWithWipes)
+}
+
+// runWithWipes is run, but lets the cluster stop if the wiped nodes are no longer a minority. That
+// happens if a leader removes other voters before it has noticed a wipe.
+func (w *workload) runWithWipes() error {
+	err := w.run()
+	var v *sim.Violation
+	hasStopped := errors.As(err, &v) && v.Rule == "phase two: a healed quorum serves"
+	if hasStopped && w.configs > 0 && !w.CanRecover() {
+		return nil
+	}
+	return err
 }
 
 // The same runs lose committed entries if a wiped node takes itself for a new one.
