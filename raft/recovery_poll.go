@@ -2,6 +2,7 @@ package raft
 
 import (
 	"errors"
+	"maps"
 	"slices"
 
 	"maelraft/raft/core"
@@ -150,13 +151,15 @@ func (r *replica) askMembers() {
 	r.Broadcast(RecoveryRequest{r.recoveryNonce()})
 }
 
-// askVoters asks the voters that this round has not asked yet.
+// askVoters asks the voters that this round has not asked yet. It also asks the nodes that have
+// replied before, because they may have learned of other voters since.
 func (r *replica) askVoters() {
 	if !r.isPolling() {
 		return
 	}
 	p := &r.recovery.poll
-	for _, id := range except(p.otherVoters(r.ID), p.asked) {
+	known := with(p.otherVoters(r.ID), slices.Sorted(maps.Keys(p.terms)))
+	for _, id := range except(known, p.asked) {
 		p.asked = append(p.asked, id)
 		r.Send(id, RecoveryRequest{r.recoveryNonce()})
 	}

@@ -151,6 +151,12 @@ func TestRecoveryAsksTheNewestVoters(t *testing.T) {
 	s.wantState("with all replies", 4, recovering)
 }
 
+func TestRecoveryAsksAnOutdatedNodeAgain(t *testing.T) {
+	s, _ := soloEmpty(t, "n1 n2", Settings{})
+	s.answer("n1", 2, 2, "n2")
+	wantSentTo[RecoveryRequest](t, "a timeout later", s.wait(soloTimeout), "n1")
+}
+
 // answerAsWiped has a peer reply that is recovering too.
 func (s *solo) answerAsWiped(from NodeID, term Term) {
 	s.Helper()

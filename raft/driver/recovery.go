@@ -19,7 +19,7 @@ type RecoveryError struct {
 func (e *RecoveryError) Error() string {
 	const start = "this node has started without data, and waits for "
 	if len(e.Awaited) == 0 {
-		return start + "the other nodes to elect a leader"
+		return start + "a leader, which only a majority with data can elect"
 	}
 	var names []string
 	for _, id := range e.Awaited {

@@ -47,7 +47,7 @@ func TestErrorNamesTheAwaitedNodes(t *testing.T) {
 			t.Fatal(err)
 		}
 		d := start(t, options{Settings: settings, Storage: storage})
-		wantEnd(t, apply(t, d), "waits for the other nodes to elect a leader")
+		wantEnd(t, apply(t, d), "waits for a leader, which only a majority with data can elect")
 
 		time.AfterFunc(990*time.Millisecond, func() { d.Receive(fromPeer(core.AppendRequest{})) })
 		if err := apply(t, d); errors.As(err, new(*driver.RecoveryError)) {

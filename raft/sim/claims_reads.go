@@ -43,6 +43,10 @@ func (c *Cluster[C, R]) checkReadReply(m claim, reply raft.ReadReply) {
 	c.checkAnnouncedCommit(m, reply.Commit)
 	start, back := m.ofTerm.rounds[readRound{link{m.To, m.From}, reply.Round}], link{m.From, m.To}
 	c.claims.confirmed[back] = max(c.claims.confirmed[back], start.order)
+	isPing := reply.Round < 1<<32 // it confirms no read
+	if isPing && len(c.nodes[m.From].lostDisks) > 0 {
+		return
+	}
 	if reply.Index < start.committed {
 		c.refute("a read index covers what is committed", m, "it omits entry %d", start.committed)
 	}

@@ -45,7 +45,16 @@ func (c *Cluster[C, R]) recordDebts(m *member[C, R]) {
 	for _, e := range slices.Backward(c.known.committed) {
 		if m.hasStored(e) && c.committedAt(e.Index).Votes(m.id) {
 			m.debts.entry = position{e.Index, e.Term}
-			return
+			break
+		}
+	}
+	// A request for a read may be replayed after the wipe.
+	for _, ofTerm := range c.claims.terms {
+		for round, start := range ofTerm.rounds {
+			if round.to == m.id {
+				start.committed = min(start.committed, m.debts.entry.index)
+				ofTerm.rounds[round] = start
+			}
 		}
 	}
 }
@@ -89,7 +98,7 @@ func (c *Cluster[C, R]) wipeOne(s Swarm, rng *rand.Rand) {
 	id := c.victim(rng)
 	down := upTo(s.Every, rng) >> rng.IntN(12)
 	others := slices.DeleteFunc(c.intactNodes(), func(other raft.NodeID) bool { return other == id })
-	if c.canRecoverWith(others) {
+	if c.canRecoverWith(others) && c.keepsAnInitialVoter(others) {
 		c.Wipe(id)
 		c.later(down, func() { c.Restart(id) })
 	}
@@ -117,6 +126,15 @@ func (c *Cluster[C, R]) canRecoverWith(ids []raft.NodeID) bool {
 		}
 	}
 	return c.suffices(ids)
+}
+
+// keepsAnInitialVoter reports whether one of some nodes would keep the other initial voters from
+// founding a second cluster beside the voters that were added since.
+func (c *Cluster[C, R]) keepsAnInitialVoter(ids []raft.NodeID) bool {
+	return slices.ContainsFunc(ids, func(id raft.NodeID) bool {
+		hasEntries := lastOnDisk(c.nodes[id].durable()).index > 0
+		return slices.Contains(c.settings.Members, id) && (hasEntries || c.Configurations() == 0)
+	})
 }
 
 // hasStored reports whether a node's disk has an entry, or had it when it was wiped.

@@ -18,7 +18,8 @@ func (w *workload) runWithWipes() error {
 	err := w.run()
 	var v *sim.Violation
 	hasStopped := errors.As(err, &v) && v.Rule == "phase two: a healed quorum serves"
-	if hasStopped && w.configs > 0 && !w.CanRecover() {
+	hasChanges := w.swarm.Faults&(sim.Members|sim.Rejoins) != 0
+	if hasStopped && hasChanges && !w.CanRecover() {
 		return nil
 	}
 	return err

@@ -74,6 +74,9 @@ func (s *Storage) openLog(o Options) (err error) {
 		if err := s.dir.empty(); err != nil {
 			return err
 		}
+	} else if names, _ := s.dir.List(); len(names) == 0 {
+		s.log.Warn("this node was restarted, and finds no log: the files were deleted, or a wrapper "+
+			"passes on neither its stdin nor its stdout", "dir", s.dir.Path(""))
 	}
 	s.disk, err = wal.Open(wal.Options{FS: s.dir, Identity: o.Identity, Log: o.Log})
 	return err

@@ -170,3 +170,16 @@ func TestBatchOfAnySizeIsOnlyAppended(t *testing.T) {
 		r.exit()
 	})
 }
+
+func TestRestartWithoutALogNamesTheDirectory(t *testing.T) {
+	inTest(t, func(t *testing.T, dir string) {
+		for _, isLost := range []bool{true, false} {
+			r := start(t, restarted, 0)
+			r.exit()
+			log := r.stderr.String()
+			if warns := strings.Contains(log, "finds no log") && strings.Contains(log, dir); warns != isLost {
+				t.Errorf("with a lost log %t, the node says: %s", isLost, log)
+			}
+		}
+	})
+}

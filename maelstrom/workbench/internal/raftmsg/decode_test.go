@@ -4,6 +4,8 @@ import (
 	"encoding/base64"
 	"reflect"
 	"testing"
+
+	"maelraft/raft/wire"
 )
 
 func n(value int64) Number { return Number{value, true} }
@@ -50,6 +52,16 @@ func TestDecodeDialects(t *testing.T) {
 		got.EntriesJSON = ""
 		if !ok || !reflect.DeepEqual(got, want) {
 			t.Errorf("%s:\n got %+v\nwant %+v", body, got, want)
+		}
+	}
+}
+
+// The fields of an unknown type would be guessed at: a reply to a recovery looks like a RequestVote.
+func TestEveryTypeOfMaelraftIsKnown(t *testing.T) {
+	for _, name := range wire.Types() {
+		body := `{"type":"` + name + `","term":2,"message":{}}`
+		if got, ok := Decode("n1", "n2", []byte(body)); !ok || !got.Native {
+			t.Errorf("%s is read as %+v", name, got)
 		}
 	}
 }

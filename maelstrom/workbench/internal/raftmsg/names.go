@@ -35,7 +35,8 @@ func lookUp[T any](table map[string]T, name string) T {
 // kinds maps the folded types of messages to their kinds.
 var kinds = func() map[string]Kind {
 	table := map[string]Kind{"staleterm": StaleTerm}
-	for _, name := range strings.Fields("propose readindex readindexok timeoutnow notamember") {
+	const others = "propose readindex readindexok timeoutnow notamember recovery recoveryok"
+	for _, name := range strings.Fields(others) {
 		table[name] = Other
 	}
 	for _, rpc := range []struct {
