@@ -154,9 +154,6 @@ func (r *replica) askMembers() {
 // askVoters asks the voters that this round has not asked yet. It also asks the nodes that have
 // replied before, because they may have learned of other voters since.
 func (r *replica) askVoters() {
-	if !r.isPolling() {
-		return
-	}
 	p := &r.recovery.poll
 	known := with(p.otherVoters(r.ID), slices.Sorted(maps.Keys(p.terms)))
 	for _, id := range except(known, p.asked) {
