@@ -328,3 +328,19 @@ func TestOnlyVoterCommitsWithoutEarlyCommit(t *testing.T) {
 	s.flush()
 	s.wantOutcome("a command", command, nil)
 }
+
+// The probe of a future witness is the only request that a leader queues before it takes a batch.
+func TestFormerLeaderSyncsBeforeItSends(t *testing.T) {
+	s := soloLeader(t, "n1 n2", Settings{NoEarlyCommit: true})
+	s.change(AddWitness, "n3")
+	s.flush()
+	s.tick(0)
+	s.node.r.stepDown("a test")
+	b := s.take()
+	if len(bodiesInBatch[core.AppendRequest](b, "n3")) != len(b.Messages) || len(b.Messages) == 0 {
+		t.Fatalf("the batch has %v", b.Messages)
+	}
+	if b.SendFirst {
+		t.Error("a follower sends before it syncs")
+	}
+}
