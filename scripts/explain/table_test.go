@@ -65,11 +65,8 @@ var table = []row{
 		exitCode: 1, answer: `KeyError.*ends with this exception`,
 	},
 
-	// The built-in node follows its advice through a flag of the bench.
-	{
-		name: "killed", options: oneKill,
-		exitCode: 1, answer: `add --data-flag=--data-dir`,
-	},
+	// The built-in node survives a kill, with or without a directory.
+	{name: "killed", options: oneKill, answer: `^Result: VALID`},
 	{
 		name: "killed with a directory", options: oneKill + " --data-flag=--data-dir",
 		answer: `^Result: VALID`,
