@@ -19,10 +19,10 @@ import (
 //     that term or a later one. If instead all voters have empty logs, the cluster is new, and it
 //     stops waiting.
 //
-// In a new cluster, no node campaigns until all voters have stopped waiting (awaitsFounders).
+// In a new cluster, no node campaigns until all voters have stopped waiting (awaitsInitialVoters).
 
-// recoveringVote is the format of the vote that a recovering node stores, with recovery.index. Every
-// storage keeps the vote, so a restart does not end the wait.
+// recoveringVote is the format of the vote that a recovering node stores, with recovery.index.
+// Every storage keeps the vote, so a restart does not end the wait.
 const recoveringVote = "(recovering to %d)"
 
 // IsRecovering reports whether a vote is that of a node which has started on an empty storage, and
@@ -34,8 +34,8 @@ type recovery struct {
 	term  Term  // the term that the first step has chosen; zero until then
 	index Index // a node without a vote also needs the log up to here, which shows that it has none
 	poll  poll
-	// founders are the other voters of a new cluster that may still be recovering.
-	founders []NodeID
+	// unreadyVoters are the other voters of a new cluster that may still be recovering.
+	unreadyVoters []NodeID
 }
 
 // startRecovery makes a node wait if its storage is empty, or shows an unfinished recovery.
@@ -43,7 +43,7 @@ func (r *replica) startRecovery(saved Saved) {
 	isEmpty := saved.Lives == 0 && saved.Term == 0
 	if !isEmpty && !IsRecovering(saved.VotedFor) {
 		if r.settings.Start == UnknownStart && saved.Term > 0 {
-			r.awaitFounders() // in case it has found the cluster new in an earlier run
+			r.awaitInitialVoters() // in case it has found the cluster new in an earlier run
 		}
 		return
 	}
@@ -93,7 +93,7 @@ func (r *replica) screenForRecovery(m core.Message) (proceeds bool) {
 		r.handleRecoveryReply(m, body)
 		return false
 	case core.VoteRequest, PreVoteRequest, PreVoteReply:
-		r.recordFounder(m.From)
+		r.recordReadyVoter(m.From)
 		r.askSender(m.From)
 		return !r.recovery.waits
 	case ReadRequest:
@@ -149,7 +149,7 @@ func (r *replica) mayFound() bool {
 // found ends the recovery in a new cluster.
 func (r *replica) found() {
 	r.finishRecovery("the cluster is new, so this node votes")
-	r.awaitFounders()
+	r.awaitInitialVoters()
 	r.ResetElectionTimer()
 	r.scheduleFirstPreVote()
 }
@@ -175,25 +175,29 @@ func (r *replica) finishRecovery(message string) {
 	r.log(slog.LevelInfo, message, "term", r.Term)
 }
 
-// awaitFounders keeps the node from campaigning until all other voters have finished recovering.
-func (r *replica) awaitFounders() { r.recovery.founders = except(r.Config.Voters, []NodeID{r.ID}) }
-
-// recordFounder records that a node takes part in elections, and so is not recovering.
-func (r *replica) recordFounder(id NodeID) {
-	r.recovery.founders = except(r.recovery.founders, []NodeID{id})
+// awaitInitialVoters keeps the node from campaigning until all other voters have recovered.
+func (r *replica) awaitInitialVoters() {
+	r.recovery.unreadyVoters = except(r.Config.Voters, []NodeID{r.ID})
 }
 
-// awaitsFounders reports whether the first election of a new cluster must wait. A voter that is
-// still recovering would then find entries, and would have to wait for a second election.
-func (r *replica) awaitsFounders() bool { return len(r.recovery.founders) > 0 && r.Log.Last() == 0 }
+// recordReadyVoter records that a node takes part in elections, and so is not recovering.
+func (r *replica) recordReadyVoter(id NodeID) {
+	r.recovery.unreadyVoters = except(r.recovery.unreadyVoters, []NodeID{id})
+}
+
+// awaitsInitialVoters reports whether the first election of a new cluster must wait. A voter that
+// is still recovering would then find entries, and would have to wait for a second election.
+func (r *replica) awaitsInitialVoters() bool {
+	return len(r.recovery.unreadyVoters) > 0 && r.Log.Last() == 0
+}
 
 // fillRecovery sets the fields of a Status that describe the recovery.
 func (r *replica) fillRecovery(s *Status) {
 	v := &r.recovery
-	if r.awaitsFounders() {
-		s.Awaited = slices.Clone(v.founders)
+	if r.awaitsInitialVoters() {
+		s.Awaited = slices.Clone(v.unreadyVoters)
 	}
-	if !r.isPolling() {
+	if !r.needsRecoveryReplies() {
 		return
 	}
 	if !r.hasRecoveryTerm() || !v.poll.hasSeenEntries() {

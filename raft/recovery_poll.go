@@ -87,8 +87,8 @@ func (p *poll) missing(self NodeID, reported map[NodeID]Term, least Term) []Node
 	})
 }
 
-// hasIntactQuorum reports whether nodes that have forgotten nothing, and have reported no later term
-// than the given one, are a quorum. Such a quorum knows of every leader and every change of voters.
+// hasIntactQuorum reports whether nodes that have forgotten nothing, and have reported no later
+// term than the given one, are a quorum. It knows of every leader and every change of voters.
 func (p *poll) hasIntactQuorum(g *Configuration, most Term) bool {
 	return g.Quorum(func(id NodeID) bool {
 		term, hasReplied := p.intactTerms[id]
@@ -129,8 +129,8 @@ func (p *poll) showsNewCluster(self NodeID, recoveryTerm Term) bool {
 	return len(p.missing(self, p.emptyTerms, recoveryTerm)) == 0
 }
 
-// isPolling reports whether a recovering node needs further replies.
-func (r *replica) isPolling() bool {
+// needsRecoveryReplies reports whether a recovering node needs further replies.
+func (r *replica) needsRecoveryReplies() bool {
 	return r.isRecovering() && (!r.hasRecoveryTerm() || r.mayFound())
 }
 
@@ -166,7 +166,7 @@ func (r *replica) askVoters() {
 // that the node does not know, such as a leader that is adding it.
 func (r *replica) askSender(id NodeID) {
 	p := &r.recovery.poll
-	if r.isPolling() && !slices.Contains(p.prompted, id) {
+	if r.needsRecoveryReplies() && !slices.Contains(p.prompted, id) {
 		p.prompted = append(p.prompted, id)
 		r.Send(id, RecoveryRequest{r.recoveryNonce()})
 	}
@@ -189,7 +189,7 @@ func (r *replica) handleRecoveryRequest(m core.Message, request RecoveryRequest)
 }
 
 func (r *replica) handleRecoveryReply(m core.Message, reply RecoveryReply) {
-	if !r.isPolling() || reply.Nonce != r.recoveryNonce() {
+	if !r.needsRecoveryReplies() || reply.Nonce != r.recoveryNonce() {
 		return
 	}
 	r.recovery.poll.record(m, reply)

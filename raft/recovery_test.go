@@ -232,7 +232,8 @@ func TestAskingNodeOnlyAsksAndAnswers(t *testing.T) {
 
 func TestRecoveringNodeVotesOnceItHasAnEntryOfItsTerm(t *testing.T) {
 	s := soloWiped(t)
-	wantSentTo[core.StaleReply](t, "to the old leader", s.receiveIn(5, "n1", core.AppendRequest{}), "n1")
+	toOldLeader := s.receiveIn(5, "n1", core.AppendRequest{})
+	wantSentTo[core.StaleReply](t, "to the old leader", toOldLeader, "n1")
 	s.receiveIn(7, "n1", core.AppendRequest{Entries: []Entry{{Index: 1, Term: 5}}})
 	s.wantState("in a later term", 7, recovering)
 	wantSentTo[core.VoteRequest](t, "in a transfer", s.receive("n1", TimeoutNow{}))
@@ -244,7 +245,9 @@ func TestRecoveringNodeVotesOnceItHasAnEntryOfItsTerm(t *testing.T) {
 		t.Error("the node votes with an entry of an earlier term")
 	}
 
-	s.stepIn(7, "n1", core.AppendRequest{PrevIndex: 1, PrevTerm: 5, Entries: []Entry{{Index: 2, Term: 6}}})
+	s.stepIn(7, "n1", core.AppendRequest{
+		PrevIndex: 1, PrevTerm: 5, Entries: []Entry{{Index: 2, Term: 6}},
+	})
 	s.tick(0)
 	if s.node.Status().VotedFor != recovering {
 		t.Error("the node has recovered before its entry is durable")
@@ -259,7 +262,9 @@ func TestRecoveringNodeVotesOnceItHasAnEntryOfItsTerm(t *testing.T) {
 
 func TestRecoveryEndsWithAStoredSnapshot(t *testing.T) {
 	s := soloWiped(t)
-	s.stepIn(6, "n1", InstallSnapshot{Index: 9, Term: 6, Config: threeVoters, Size: 1, Data: []byte("a")})
+	s.stepIn(6, "n1", InstallSnapshot{
+		Index: 9, Term: 6, Config: threeVoters, Size: 1, Data: []byte("a"),
+	})
 	s.tick(0)
 	if s.node.Status().VotedFor != recovering {
 		t.Error("the node has recovered before its snapshot is durable")
@@ -368,7 +373,8 @@ func TestNewMemberNeedsOnlyALeaderAndItsQuorum(t *testing.T) {
 	s.answer("n3", 4, 4, config)
 	s.answer("n4", 6, 5, config)
 	s.wantState("if the leader may have been deposed", 0, recovering, "n5", "n6")
-	wantSentTo[RecoveryRequest](t, "a timeout later", s.wait(soloTimeout), "n1", "n3", "n4", "n5", "n6")
+	sent = s.wait(soloTimeout)
+	wantSentTo[RecoveryRequest](t, "a timeout later", sent, "n1", "n3", "n4", "n5", "n6")
 	s.answer("n5", 5, 5, config)
 	s.wantState("with a quorum", 5, recovering)
 	if s.votes() {

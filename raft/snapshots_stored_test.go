@@ -112,7 +112,9 @@ func TestMaxStateBytes(t *testing.T) {
 		spools         bool
 	}{{0, MaxStateBytes, false}, {0, 64 << 30, true}, {100, 100, false}, {1 << 40, 1 << 40, true}} {
 		for size := c.limit; size <= c.limit+1 && size == int64(int(size)); size++ {
-			n, _ := New(Settings{ID: "n3", Members: threeVoters.Voters, Start: FirstStart, MaxStateBytes: c.setting}, Saved{}, 0)
+			n, _ := New(Settings{
+				ID: "n3", Members: threeVoters.Voters, Start: FirstStart, MaxStateBytes: c.setting,
+			}, Saved{}, 0)
 			if c.spools {
 				n.SpoolSnapshots()
 			}

@@ -145,7 +145,9 @@ func TestPersistBeforeSending(t *testing.T) {
 
 // A leader's entries promise nothing about its own disk, so they need not wait for it.
 func TestLeaderSendsOnceBeforeItSyncs(t *testing.T) {
-	d, settings := &disk{}, raft.Settings{Members: []raft.NodeID{"a", "b"}, Start: raft.FirstStart, NoEarlyCommit: true}
+	d, settings := &disk{}, raft.Settings{
+		Members: []raft.NodeID{"a", "b"}, Start: raft.FirstStart, NoEarlyCommit: true,
+	}
 	settings.ID = "a"
 	a := newStepped(t, settings, d, &counter{})
 	settings.ID = "b"
@@ -511,8 +513,11 @@ func TestBlockedFollowerHandlesMessagesFirst(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var asked atomic.Int32
 		d := start(t, options{
-			Settings: raft.Settings{ID: "a", Members: []raft.NodeID{"a", "b", "c"}, Start: raft.FirstStart, FirstElection: time.Second},
-			Storage:  &disk{delay: time.Second},
+			Settings: raft.Settings{
+				ID: "a", Members: []raft.NodeID{"a", "b", "c"}, Start: raft.FirstStart,
+				FirstElection: time.Second,
+			},
+			Storage: &disk{delay: time.Second},
 			Send: func(messages []raft.Message) {
 				for _, m := range messages {
 					if _, ok := m.Body.(raft.PreVoteRequest); ok {

@@ -158,7 +158,9 @@ func (n *watchedNode) wantLogged(want ...string) {
 
 // streamingFollower returns the settings of a node that follows the sender of fromPeer.
 func streamingFollower() raft.Settings {
-	return raft.Settings{ID: "a", Members: []raft.NodeID{"a", "b"}, Start: raft.FirstStart, StreamSnapshots: true}
+	return raft.Settings{
+		ID: "a", Members: []raft.NodeID{"a", "b"}, Start: raft.FirstStart, StreamSnapshots: true,
+	}
 }
 
 func wholeSnapshot() raft.Message {

@@ -20,8 +20,10 @@ func TestResultBelongsToItsCommandWhateverTheSeed(t *testing.T) {
 		for _, wantResult := range []bool{true, false} {
 			sent := make(chan raft.Command, 100)
 			node, err := driver.Start(driver.Options[int, int]{
-				Settings: raft.Settings{ID: "b", Members: []raft.NodeID{"a", "b", "c"}, Start: raft.FirstStart, Seed: 1},
-				Machine:  &account{}, Log: slog.New(slog.DiscardHandler),
+				Settings: raft.Settings{
+					ID: "b", Members: []raft.NodeID{"a", "b", "c"}, Start: raft.FirstStart, Seed: 1,
+				},
+				Machine: &account{}, Log: slog.New(slog.DiscardHandler),
 				Send: func(messages []raft.Message) {
 					for _, m := range messages {
 						if request, ok := m.Body.(raft.ProposeRequest); ok {

@@ -231,7 +231,9 @@ func TestNoSpaceForStreamedSnapshots(t *testing.T) {
 func TestSpoolGivesWayToTheLog(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &spooler{}
-		settings := raft.Settings{ID: "a", Members: []raft.NodeID{"a", "b"}, Start: raft.FirstStart, StreamSnapshots: true}
+		settings := raft.Settings{
+			ID: "a", Members: []raft.NodeID{"a", "b"}, Start: raft.FirstStart, StreamSnapshots: true,
+		}
 		d := startMachine(t, &streamingCounter{}, options{Settings: settings, Storage: s})
 		chunk := raft.InstallSnapshot{Index: 5, Term: 1, Size: 2, Data: []byte("1")}
 		chunk.Config.Voters = settings.Members

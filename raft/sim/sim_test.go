@@ -156,7 +156,8 @@ func TestDraw(t *testing.T) {
 // The other sets are drawn only on request, so the seeds of Draw keep their faults.
 func TestDrawFrom(t *testing.T) {
 	const kinds = AllFaults | SlowFaults | OperationalFaults
-	if f, err := ParseFaults((kinds | Wipes).String()); err != nil || len(f.each()) != len(faultNames) {
+	f, err := ParseFaults((kinds | Wipes).String())
+	if err != nil || len(f.each()) != len(faultNames) {
 		t.Errorf("the sets and Wipes hold %v, %v; want every kind", f, err)
 	}
 	drawn := Faults(0)

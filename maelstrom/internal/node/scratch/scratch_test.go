@@ -177,7 +177,8 @@ func TestRestartWithoutALogNamesTheDirectory(t *testing.T) {
 			r := start(t, restarted, 0)
 			r.exit()
 			log := r.stderr.String()
-			if warns := strings.Contains(log, "finds no log") && strings.Contains(log, dir); warns != isLost {
+			warns := strings.Contains(log, "finds no log") && strings.Contains(log, dir)
+			if warns != isLost {
 				t.Errorf("with a lost log %t, the node says: %s", isLost, log)
 			}
 		}

@@ -56,7 +56,7 @@ func TestDecodeDialects(t *testing.T) {
 	}
 }
 
-// The fields of an unknown type would be guessed at: a reply to a recovery looks like a RequestVote.
+// An unknown type is guessed from its fields, and a reply to a recovery looks like a RequestVote.
 func TestEveryTypeOfMaelraftIsKnown(t *testing.T) {
 	for _, name := range wire.Types() {
 		body := `{"type":"` + name + `","term":2,"message":{}}`
