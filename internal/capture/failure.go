@@ -34,6 +34,9 @@ func recovered(value any) error {
 	if passedOn, ok := value.(*Panic); ok {
 		return passedOn // by a wrapper, with the stack of the wrapped machine
 	}
+	if err, ok := value.(error); ok && errors.Is(err, ErrLoss) {
+		return err // passed on likewise, but the machine has not panicked
+	}
 	return &Panic{value, debug.Stack()}
 }
 

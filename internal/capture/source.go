@@ -15,6 +15,7 @@ import (
 	"bytes"
 	"io"
 	"log/slog"
+	"reflect"
 	"sync/atomic"
 	"time"
 
@@ -68,6 +69,9 @@ type Source struct {
 	isOurs   bool
 	wrapped  *Source
 
+	loss      *lossCheck // nil if the machine is ours
+	restoring restoring
+
 	alive   atomic.Pointer[State] // nil if the machine is ours
 	blocked atomic.Int64          // see Blocked
 }
@@ -84,6 +88,23 @@ func Of(m Machine) *Source {
 
 // Bind sets the machine of a Source.
 func (s *Source) Bind(m Machine) {
+	isOther := reflect.TypeOf(m) != reflect.TypeOf(s.machine)
+	s.bindMethods(m)
+	if s.isOurs {
+		s.loss = nil
+	} else if isOther {
+		s.loss = newLossCheck(m, s.capturer != nil || s.streamer != nil)
+	}
+}
+
+// unchecked returns a Source for the captures that the checks themselves make of a machine.
+func (s *Source) unchecked(m Machine) *Source {
+	plain := &Source{Stopping: s.Stopping}
+	plain.bindMethods(m)
+	return plain
+}
+
+func (s *Source) bindMethods(m Machine) {
 	s.machine, s.isOurs, s.wrapped = m, false, nil
 	s.capturer, _ = optional.As[Capturer](m)
 	s.streamer, _ = optional.As[Streamer](m)
@@ -133,8 +154,13 @@ func (s *Source) Blocked() time.Duration { return time.Duration(s.blocked.Load()
 // Alive.
 func (s *Source) Begin(mayStream bool) *State {
 	return s.begin(func(c *State) {
+		streams := mayStream && s.streamer != nil
+		if s.loss != nil && (streams || s.capturer != nil) {
+			c.err = s.checkBeforeCapture(mayStream)
+		}
 		switch {
-		case mayStream && s.streamer != nil:
+		case c.err != nil:
+		case streams:
 			c.setStream(s.streamer.CaptureStream())
 		case s.capturer != nil:
 			if c.appendTo = s.capturer.Capture(); c.appendTo == nil {
@@ -142,7 +168,12 @@ func (s *Source) Begin(mayStream bool) *State {
 			}
 		default:
 			c.bytes = bytes.Clone(s.machine.Snapshot())
-			c.err = c.checkSize(int64(len(c.bytes)))
+			if s.loss != nil {
+				c.err = s.loss.check(s, c.bytes, mayStream)
+			}
+			if c.err == nil {
+				c.err = c.checkSize(int64(len(c.bytes)))
+			}
 		}
 	})
 }

@@ -44,6 +44,7 @@ func (d *Driver[C, R]) SnapshotErr() error {
 type captures struct {
 	source capture.Source  // belongs to the state machine's side
 	spills *capture.Spills // of the user's machine; any goroutine may use them
+	probed *capture.Source // of the user's machine, or nil if snapshots are off
 	// backups counts those that wait for another capture. Backups and snapshots take turns, because
 	// either may be followed at once by another of its kind.
 	backups  atomic.Int32
@@ -66,8 +67,11 @@ func (c *captures) isSnapshotsTurn(now time.Duration) bool {
 	return now < time.Duration(c.turnEnds.Load())
 }
 
-func (r *Replica[C, R]) initCaptures() {
+func (r *Replica[C, R]) initCaptures(settings raft.Settings) {
 	inner := r.source().Innermost()
+	if !inner.SnapshotsAreOff(settings.SnapshotEntries) {
+		r.captures.probed = inner
+	}
 	r.captures.spills.Log = r.log
 	if s, ok := r.Storage.(interface{ SpillDir() string }); ok {
 		r.captures.spills.Dir = s.SpillDir()
@@ -107,6 +111,17 @@ func (r *Replica[C, R]) tryCapture(now func() time.Duration) *capture.State {
 	state := r.beginCapture()
 	r.captures.isBrief.Store(now()-began <= briefCapture)
 	return state
+}
+
+// probeSnapshot follows each entry. It reports a Snapshot that omits state as soon as the state
+// shows that, because the first snapshot may be due only when the program is in production.
+func (r *Replica[C, R]) probeSnapshot(endsBatch bool) {
+	source := r.captures.probed
+	if source == nil || !source.ShouldProbe(endsBatch) {
+		return
+	}
+	defer r.health.machine.enter(inSnapshot).leave()
+	r.health.probeEnded(checkCapture(source.Probe(r.stored != nil), 0, noLimit))
 }
 
 // inBackground passes a job to Background, or does it at once if that is nil.

@@ -79,8 +79,10 @@ func TestEmptySnapshotIsRestored(t *testing.T) {
 	}
 }
 
-// forgetful is a register whose Snapshot method is unfinished.
-type forgetful struct{ register }
+// forgetful is a register whose Snapshot method is unfinished, and whose memory does not show that.
+type forgetful struct {
+	register `json:"-"`
+}
 
 func (*forgetful) Snapshot() []byte { return nil }
 

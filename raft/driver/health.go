@@ -151,6 +151,13 @@ func (h *health) backupEnded(err error) {
 	}
 }
 
+// probeEnded is backupEnded for a capture that can only fail by omitting state.
+func (h *health) probeEnded(err error) {
+	if last := h.backup.Load(); err != nil || last != nil && errors.Is(*last, capture.ErrLoss) {
+		h.backupEnded(err)
+	}
+}
+
 // snapshotDone ends a series of failures, and logs how.
 func (h *health) snapshotDone(how string) {
 	if h.snapshot.Swap(nil) != nil {

@@ -195,6 +195,7 @@ func (r *Replica[C, R]) apply(t *task[C, R]) (err error) {
 		results = append(results, outcome)
 		r.queue.executed.Store(uint64(t.entries[i].Index))
 		r.queue.noteProgress()
+		r.probeSnapshot(i == len(t.entries)-1)
 		r.captureHashes()
 	}
 	for _, req := range t.replies {

@@ -56,6 +56,9 @@ func (h *sizedHeap) Charged() int64                { return int64(h.sum) }
 
 const largeHeap = 1 << 20
 
+// probes is how often the first write has a machine captured that is not a Capturer.
+const probes = 1
+
 // startHeap starts a single node, and has it store a snapshot of a state of the given size. It
 // frees space from 1 KiB on.
 func startHeap(
@@ -200,7 +203,7 @@ func TestSlowStateIsMeasuredOnlyWhenIdle(t *testing.T) {
 			_, _ = d.Read(t.Context(), 0)
 			time.Sleep(time.Second)
 		}
-		if n := h.captures.Load(); n != 1 {
+		if n := h.captures.Load(); n != 1+probes {
 			t.Errorf("%d captures while clients read", n)
 		}
 		if time.Sleep(20 * time.Second); !isCompacted(d) {
@@ -297,7 +300,7 @@ func TestOneMeasurementRunsAtATime(t *testing.T) {
 		f.commit(0)
 		f.idle(30)
 	}
-	if n := h.captures.Load(); n != 1 {
+	if n := h.captures.Load(); n != 1+probes {
 		t.Errorf("%d captures", n)
 	}
 }
@@ -345,7 +348,7 @@ func TestEntryDuringAMeasurementEndsTheIdleTime(t *testing.T) {
 	f.commit(0)
 	f.commit() // a heartbeat
 	f.runJobs()
-	if f.idle(18); h.captures.Load() != 1 {
+	if f.idle(18); h.captures.Load() != 1+probes {
 		t.Errorf("%d captures", h.captures.Load())
 	}
 }

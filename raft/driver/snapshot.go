@@ -29,40 +29,28 @@ type Streamer interface {
 	RestoreStream(r io.Reader) error
 }
 
-// streamRestorer is the half of a Streamer that package capture does not call.
-type streamRestorer interface{ RestoreStream(r io.Reader) error }
-
-// restorerOf returns what restores the streams of a machine that has the methods of a Streamer.
-func restorerOf[C, R any](m StateMachine[C, R], log *slog.Logger) streamRestorer {
-	if streamer, ok := Optional[Streamer](m); ok {
-		return streamer
+// warnUnlessStreamed says why a machine that has the methods of a Streamer is not used as one.
+func warnUnlessStreamed(m any, log *slog.Logger) {
+	if _, ok := Optional[Streamer](m); !ok {
+		log.Warn("snapshots are whole in memory: the state machine overrides Snapshot, Capture or "+
+			"Restore of an embedded type, but not its streaming methods", "type", fmt.Sprintf("%T", m))
 	}
-	log.Warn("snapshots are whole in memory: the state machine overrides Snapshot, Capture or "+
-		"Restore of an embedded type, but not its streaming methods", "type", fmt.Sprintf("%T", m))
-	return inMemory[C, R]{m, log}
 }
 
-// inMemory is a streamRestorer for a machine whose own streaming methods would bypass a part of its
-// state.
-type inMemory[C, R any] struct {
-	machine StateMachine[C, R]
-	log     *slog.Logger
-}
-
-// RestoreStream implements streamRestorer. Release 3 wrote snapshots with the promoted
+// restoreWhole restores a stream for such a machine. Release 3 wrote snapshots with the promoted
 // CaptureStream, so the promoted RestoreStream gets a state that Restore rejects.
-func (m inMemory[C, R]) RestoreStream(r io.Reader) error {
-	state, err := io.ReadAll(r)
+func (r *Replica[C, R]) restoreWhole(stream io.Reader) error {
+	state, err := io.ReadAll(stream)
 	if err != nil {
 		return err
 	}
-	if err = m.machine.Restore(state); err == nil {
+	if err = r.source().Restore(state); err == nil {
 		return nil
 	}
-	if m.machine.(Streamer).RestoreStream(bytes.NewReader(state)) != nil {
+	if r.Machine.(Streamer).RestoreStream(bytes.NewReader(state)) != nil {
 		return err
 	}
-	m.log.Error("an earlier release wrote this snapshot: it holds only the state of the embedded "+
+	r.log.Error("an earlier release wrote this snapshot: it holds only the state of the embedded "+
 		"type, and any state that the state machine adds is missing", "error", err)
 	return nil
 }
@@ -77,11 +65,17 @@ func (r *Replica[C, R]) restoreState(s raft.Snapshot, node raft.NodeID) error {
 			return nil // nothing would change, and the state machine may not expect zero bytes
 		}
 	}
-	if stored := r.stored; stored != nil && (s.Stored != nil || s.Size() == 0) {
-		state := bufio.NewReaderSize(s.Reader(), streamBuffer)
-		return stored.machine.RestoreStream(stoppableReader{state, stored.stopping})
-	}
-	return r.Machine.Restore(bytes.Clone(s.State)) // which may keep the bytes, and change them
+	source := r.source()
+	return source.Innermost().Replace(func() error {
+		if r.stored == nil || s.Stored == nil && s.Size() > 0 {
+			return source.Restore(bytes.Clone(s.State)) // which may keep the bytes, and change them
+		}
+		state := stoppableReader{bufio.NewReaderSize(s.Reader(), streamBuffer), r.stored.stopping}
+		if source.Streamer() == nil {
+			return r.restoreWhole(state)
+		}
+		return source.RestoreStream(state)
+	})
 }
 
 // restoreWatched is restoreState on a running node.

@@ -25,7 +25,6 @@ type job = func() (done func(now time.Duration))
 // no longer uses them. It belongs to the goroutine that uses the replica.
 type storedSnapshots struct {
 	node       *raft.Node
-	machine    streamRestorer
 	storage    Spooler
 	spills     *capture.Spills
 	health     *health
@@ -63,7 +62,8 @@ func load[C, R any](
 		return raft.Saved{}, nil, fmt.Errorf(needs, "storage", s, "Spooler")
 	}
 	saved, err := spooler.LoadStored()
-	stored := &storedSnapshots{machine: restorerOf(machine, h.log), storage: spooler, health: h}
+	warnUnlessStreamed(machine, h.log)
+	stored := &storedSnapshots{storage: spooler, health: h}
 	if saved.Snapshot.Stored != nil {
 		stored.open = append(stored.open, saved.Snapshot.Stored)
 	}

@@ -88,7 +88,7 @@ func (m *Machine[C, R]) Restore(state []byte) error {
 		if length != uint64(rest.Len()) {
 			return errMalformed
 		}
-		return m.inner.Restore(state[len(state)-rest.Len():])
+		return m.source.Restore(state[len(state)-rest.Len():])
 	})
 }
 

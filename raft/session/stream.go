@@ -37,14 +37,14 @@ func (m *Machine[C, R]) RestoreStream(r io.Reader) error {
 	from := bufio.NewReader(r)
 	return m.restore(from, func(length uint64) error {
 		rest := &remainder{from, length}
-		if streamer := m.source.Streamer(); streamer != nil {
-			return streamer.RestoreStream(rest)
+		if m.source.Streamer() != nil {
+			return m.source.RestoreStream(rest)
 		}
 		state, err := io.ReadAll(rest)
 		if err != nil {
 			return err
 		}
-		return m.inner.Restore(state)
+		return m.source.Restore(state)
 	})
 }
 

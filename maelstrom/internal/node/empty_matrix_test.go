@@ -62,7 +62,9 @@ var zeroBytesMatrix = []struct{ name, traits, steps, outcome string }{
 	// Snapshot and Restore are stubs.
 	{"stub", "stub", "a90", ""},
 	{"stub, shared state", "stub shared", "a90", ""},
-	{"stub, early backup", "stub", "a12", "the backup does not restore"},
+	{"stub, early backup", "stub", "a12", ""},
+	{"stub, hidden", "stub hidden", "a90", ""},
+	{"stub, hidden, early backup", "stub hidden", "a12", "the backup does not restore"},
 
 	// Snapshot returns nil for an error, and Restore rejects zero bytes.
 	{"passing error, wipes", "wipes", "a12 bad a12 R mend", ""},
@@ -70,16 +72,26 @@ var zeroBytesMatrix = []struct{ name, traits, steps, outcome string }{
 	{"lasting error, wipes", "wipes", "a12 bad a90", ""},
 	{"lasting error, wipes, streams", "wipes streams", "a12 bad a90", ""},
 	{"lasting error, wipes, shared state", "wipes shared", "a12 bad a90", ""},
-	{"lasting error, wipes, no snapshot", "wipes", "bad a90", "wrong state"},
+	{"lasting error, wipes, hidden", "wipes hidden", "a12 bad a90", ""},
+	{"lasting error, wipes, hidden, shared state", "wipes hidden shared", "a12 bad a90", ""},
+	{"lasting error, wipes, no snapshot", "wipes", "bad a90", ""},
+	{"lasting error, wipes, hidden, no snapshot", "wipes hidden", "bad a90", "wrong state"},
 	{"passing error, header, wipes", "header wipes once", "a12 bad a12 R mend", ""},
 	{"lasting error, header, wipes", "header wipes", "a12 bad a90", ""},
-	{"lasting error, header, one New", "header wipes once", "a12 bad a90", "a second New"},
+	{"lasting error, header, one New", "header wipes once", "a12 bad a90", ""},
+	{"lasting error, header, hidden", "header wipes hidden", "a12 bad a90", ""},
+	{
+		"lasting error, header, hidden, one New", "header wipes hidden once", "a12 bad a90",
+		"a second New",
+	},
 
 	// Snapshot returns nil for an error, and Restore accepts zero bytes.
 	{"passing error, accepts", "", "a12 bad a12 R mend", ""},
 	{"passing error, header, accepts", "header", "a12 bad a12 R mend", ""},
-	{"lasting error, accepts", "", "a12 bad a90", "wrong state"},
-	{"lasting error, header, accepts", "header", "a12 bad a90", "wrong state"},
+	{"passing error, hidden, accepts", "hidden", "a12 bad a12 R mend", ""},
+	{"lasting error, accepts", "", "a12 bad a90", ""},
+	{"lasting error, header, accepts", "header", "a12 bad a90", ""},
+	{"lasting error, hidden, accepts", "hidden", "a12 bad a90", "wrong state"},
 
 	// The state starts with bytes, and later has zero bytes.
 	{"is emptied", "stocked", "t14", ""},
@@ -98,6 +110,7 @@ const takeJob, mendJobs, badJob = 0, -1, 666
 //	lines     each job ends in a separator, in place of one between the jobs
 //	stub      Snapshot returns nil, and Restore an error
 //	streams   the machine is a Streamer
+//	hidden    the machine's memory does not show the state, as if that were in a database
 //	shared    all machines of a process have one state
 //	once      a second call of New ends the process
 //
@@ -173,6 +186,10 @@ func (q *jobs) Restore(b []byte) error {
 	return nil
 }
 
+type hiddenJobs struct {
+	*jobs `json:"-"`
+}
+
 type streamedJobs struct{ *jobs }
 
 func (s streamedJobs) CaptureStream() func(io.Writer) error {
@@ -201,6 +218,9 @@ func jobsProcess(traits string, died *atomic.Bool) service.Service[addition, add
 		}
 		if q.is("streams") {
 			return streamedJobs{q}
+		}
+		if q.is("hidden") {
+			return &hiddenJobs{q}
 		}
 		return &struct{ *jobs }{q}
 	}

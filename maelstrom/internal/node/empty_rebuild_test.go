@@ -31,7 +31,7 @@ func (l *sharedLog) count(phrase string) int {
 // Each of three members tries zero bytes, loses its state to that, and rebuilds it, while clients
 // write at all of them. No write is lost or repeated, and no reply shows a state of the rebuild.
 func TestRebuildUnderLoad(t *testing.T) {
-	for traits, onDisk := range map[string]bool{"wipes once": false, "wipes once streams": true} {
+	for traits, onDisk := range map[string]bool{"wipes once hidden": false, "wipes once streams": true} {
 		synctest.Test(t, func(t *testing.T) {
 			c := newJobsCluster(t, traits, onDisk, "n1", "n2", "n3")
 			for _, name := range three {
@@ -68,7 +68,7 @@ func TestRebuildUnderLoad(t *testing.T) {
 
 func TestNoRebuildWithoutASnapshot(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := newJobsCluster(t, "stub", false, "n1")
+		c := newJobsCluster(t, "stub hidden", false, "n1")
 		c.start("n1")
 		if err := c.take("a90"); err != nil {
 			t.Fatal(err)

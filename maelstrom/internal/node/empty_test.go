@@ -15,9 +15,10 @@ import (
 	"maelraft/raft"
 )
 
-// emptied is a counter whose snapshot has zero bytes after a command.
+// emptied is a counter whose snapshot has zero bytes after a command, and whose memory does not show
+// whether that is right.
 type emptied struct {
-	counter
+	counter `json:"-"`
 	restore func() error
 }
 

@@ -1,0 +1,188 @@
+package capture
+
+import (
+	"iter"
+	"reflect"
+	"runtime"
+	"slices"
+	"sync"
+)
+
+// The bytes of a snapshot cannot show what they lack, so loss.go and merge.go look at the memory of
+// the machine. This file reads it.
+//
+// Other goroutines of the program may use that memory too. So a reader holds the machine's own
+// mutexes, and does not enter a map or a slice unless it knows that Snapshot does.
+
+// component is a machine, or a field that is reached from it without entering a map or a slice.
+type component struct {
+	path  string        // such as shop.Orders
+	value reflect.Value // it is addressable, and is neither a pointer nor an interface
+	// isOmitted says that encoding/json and encoding/gob leave the part out of the enclosing one.
+	isOmitted bool
+	parent    *component
+}
+
+// isWithin reports whether the part, which may be nil, or one that encloses it has a type.
+func (p *component) isWithin(t reflect.Type) bool {
+	return p != nil && (p.value.Type() == t || p.parent.isWithin(t))
+}
+
+// readMemory calls read with the parts of a machine, each before its fields. It reports false, and
+// does not call read, if another goroutine keeps one of the machine's mutexes.
+func readMemory(m Machine, read func(parts []*component)) bool {
+	var r reader
+	defer r.unlock()
+	root := reflect.ValueOf(m)
+	r.add(&component{path: typeName(root.Type()), value: root})
+	if !r.isBusy {
+		read(r.parts)
+	}
+	return !r.isBusy
+}
+
+// reader collects the parts of a machine, and holds its mutexes.
+type reader struct {
+	parts   []*component
+	held    []any // the mutexes, of which several parts may share one
+	unlocks []func()
+	isBusy  bool
+}
+
+func (r *reader) add(p *component) {
+	p.value = follow(p.value)
+	if !p.value.IsValid() || p.parent.isWithin(p.value.Type()) {
+		return // a list or a tree is read only at its first level
+	}
+	r.parts = append(r.parts, p)
+	if !hasFields(p.value.Type()) && (p.parent != nil || p.value.Kind() != reflect.Struct) {
+		return
+	}
+	for f, value := range fieldsOf(p.value) {
+		if isMutex(f.Type) {
+			r.lock(follow(value))
+		}
+	}
+	for f, value := range fieldsOf(p.value) {
+		if !r.isBusy && mayBeState(p.value.Type(), f, value) {
+			r.add(&component{p.path + "." + f.Name, value, isOmitted(f), p})
+		}
+	}
+}
+
+// lockAttempts outlasts a mutex that is merely popular. To wait for one could deadlock, because the
+// reader does not know in which order the program takes them.
+const lockAttempts = 1000
+
+func (r *reader) lock(mutex reflect.Value) {
+	if !mutex.IsValid() || slices.Contains(r.held, mutex.Addr().Interface()) {
+		return
+	}
+	r.held = append(r.held, mutex.Addr().Interface())
+	var tryLock func() bool
+	var unlock func()
+	switch m := mutex.Addr().Interface().(type) {
+	case *sync.Mutex:
+		tryLock, unlock = m.TryLock, m.Unlock
+	case *sync.RWMutex:
+		tryLock, unlock = m.TryRLock, m.RUnlock
+	}
+	for range lockAttempts {
+		if tryLock() {
+			r.unlocks = append(r.unlocks, unlock)
+			return
+		}
+		runtime.Gosched()
+	}
+	r.isBusy = true
+}
+
+func (r *reader) unlock() {
+	for _, unlock := range r.unlocks {
+		unlock()
+	}
+}
+
+// fieldsOf yields the fields of an addressable struct, opened.
+func fieldsOf(v reflect.Value) iter.Seq2[reflect.StructField, reflect.Value] {
+	return func(yield func(reflect.StructField, reflect.Value) bool) {
+		for i := range v.NumField() {
+			if !yield(v.Type().Field(i), open(v.Field(i))) {
+				return
+			}
+		}
+	}
+}
+
+// open returns an addressable field without the restrictions on an unexported one.
+func open(field reflect.Value) reflect.Value {
+	return reflect.NewAt(field.Type(), field.Addr().UnsafePointer()).Elem()
+}
+
+// follow returns the addressable value behind any pointers and interfaces. It is invalid for nil.
+func follow(v reflect.Value) reflect.Value {
+	for v.Kind() == reflect.Pointer || v.Kind() == reflect.Interface {
+		v = v.Elem()
+	}
+	if !v.IsValid() || v.CanAddr() {
+		return v
+	}
+	addressable := reflect.New(v.Type()).Elem()
+	addressable.Set(v)
+	return addressable
+}
+
+// summary is what the checks know of a part that has no fields. It is zero if the part is empty.
+type summary struct {
+	kind   reflect.Kind
+	length int // of a map or a slice
+	scalar any // a copy of any other value, if that can be compared
+}
+
+// maxScalarBytes keeps a large array from being copied.
+const maxScalarBytes = 1 << 10
+
+func summarize(v reflect.Value) summary {
+	switch {
+	case isCollection(v.Kind()) && v.Len() > 0:
+		return summary{kind: v.Kind(), length: v.Len()}
+	case isCollection(v.Kind()), v.IsZero():
+		return summary{}
+	case v.Type().Size() <= maxScalarBytes && v.Comparable() && v.Equal(v): // as NaN is not
+		return summary{kind: v.Kind(), scalar: v.Interface()}
+	}
+	return summary{kind: v.Kind()}
+}
+
+// contents has the summaries of a machine's parts that are not empty, by their paths.
+type contents map[string]summary
+
+func contentsOf(parts []*component) contents {
+	c := contents{}
+	for _, p := range parts {
+		if hasFields(p.value.Type()) {
+			continue
+		}
+		if s := summarize(p.value); s != (summary{}) {
+			c[p.path] = s
+		}
+	}
+	return c
+}
+
+// readContents returns the contents of a machine, or nil if its memory cannot be read now.
+func readContents(m Machine) (c contents) {
+	readMemory(m, func(parts []*component) { c = contentsOf(parts) })
+	return c
+}
+
+// changedFrom returns those of the contents that differ from earlier ones.
+func (c contents) changedFrom(earlier contents) contents {
+	changed := contents{}
+	for path, s := range c {
+		if s != earlier[path] {
+			changed[path] = s
+		}
+	}
+	return changed
+}

@@ -1,0 +1,171 @@
+package capture
+
+import (
+	"encoding"
+	"encoding/gob"
+	"encoding/json"
+	"reflect"
+	"strings"
+	"sync"
+)
+
+// This file tells a machine's data from its tools, such as a mutex, a logger or a channel.
+
+// mayBeState reports whether a field of a struct may hold state.
+func mayBeState(owner reflect.Type, f reflect.StructField, value reflect.Value) bool {
+	if isExempt(f) {
+		return false
+	}
+	t := f.Type
+	if t.Kind() == reflect.Interface && !value.IsNil() {
+		t = value.Elem().Type()
+	}
+	if isTool(t) {
+		return false
+	}
+	if isData(t) {
+		return true
+	}
+	if isCollection(t.Kind()) {
+		return f.IsExported()
+	}
+	if pointee(t).Kind() != reflect.Struct {
+		return false
+	}
+	// A struct with tools may be the rest of the program, which other goroutines use. It belongs to
+	// the machine if it is nested or exported, or if the machine is only an adapter for it.
+	isNested := t.Kind() == reflect.Struct && t.PkgPath() == owner.PkgPath()
+	return isNested || !isOmitted(f) || owner.NumField() == 1
+}
+
+// isExempt reports whether the declaration of a field says that it holds no state.
+func isExempt(f reflect.StructField) bool {
+	return f.Tag.Get("json") == "-" || f.Name == "_" || isTool(f.Type)
+}
+
+// isOmitted reports whether encoding/json and encoding/gob silently leave a field out.
+func isOmitted(f reflect.StructField) bool {
+	isEmbeddedStruct := f.Anonymous && pointee(f.Type).Kind() == reflect.Struct
+	return !f.IsExported() && !isEmbeddedStruct
+}
+
+func isTool(t reflect.Type) bool {
+	from := pointee(t).PkgPath()
+	return from == "sync" || from == "sync/atomic" || isLogger(t)
+}
+
+func isLogger(t reflect.Type) bool {
+	return strings.HasSuffix(strings.ToLower(pointee(t).Name()), "logger")
+}
+
+func isMutex(t reflect.Type) bool {
+	t = pointee(t)
+	return t == reflect.TypeFor[sync.Mutex]() || t == reflect.TypeFor[sync.RWMutex]()
+}
+
+func isCollection(k reflect.Kind) bool { return k == reflect.Map || k == reflect.Slice }
+
+// hasFields reports whether a type is a struct that the standard encoders write field by field.
+func hasFields(t reflect.Type) bool { return t.Kind() == reflect.Struct && !encodesItself(t) }
+
+func encodesItself(t reflect.Type) bool {
+	t = reflect.PointerTo(t)
+	return t.Implements(reflect.TypeFor[json.Marshaler]()) ||
+		t.Implements(reflect.TypeFor[encoding.TextMarshaler]()) ||
+		t.Implements(reflect.TypeFor[encoding.BinaryMarshaler]()) ||
+		t.Implements(reflect.TypeFor[gob.GobEncoder]())
+}
+
+// isData reports whether a type leads to no channel, function or interface with methods.
+var isData = remembered(func(t reflect.Type) bool {
+	return !leadsTo(t, nil, func(t reflect.Type) bool {
+		switch t.Kind() {
+		case reflect.Chan, reflect.Func, reflect.UnsafePointer:
+			return true
+		}
+		return t.Kind() == reflect.Interface && t.NumMethod() > 0
+	})
+})
+
+// hasOmitted reports whether a type leads to data that the standard encoders leave out.
+var hasOmitted = remembered(func(t reflect.Type) bool {
+	return leadsTo(t, nil, func(t reflect.Type) bool {
+		return hasFields(t) && anyField(t, isOmittedData)
+	})
+})
+
+// hasMixed reports whether a type leads to a struct with both kinds of data: exported and not.
+func hasMixed(t reflect.Type) bool {
+	isExported := func(f reflect.StructField) bool { return f.IsExported() && !isExempt(f) }
+	return leadsTo(t, nil, func(t reflect.Type) bool {
+		return hasFields(t) && anyField(t, isExported) && anyField(t, isOmittedData)
+	})
+}
+
+func isOmittedData(f reflect.StructField) bool {
+	return isOmitted(f) && !isExempt(f) && isData(f.Type)
+}
+
+// leadsTo reports whether a type, or one of which it consists, matches.
+func leadsTo(t reflect.Type, seen map[reflect.Type]bool, matches func(reflect.Type) bool) bool {
+	if seen == nil {
+		seen = map[reflect.Type]bool{}
+	}
+	if seen[t] {
+		return false
+	}
+	seen[t] = true
+	switch {
+	case matches(t):
+		return true
+	case hasElements(t) || t.Kind() == reflect.Pointer:
+		return leadsTo(t.Elem(), seen, matches)
+	case hasFields(t):
+		return anyField(t, func(f reflect.StructField) bool {
+			return !isExempt(f) && leadsTo(f.Type, seen, matches)
+		})
+	}
+	return false
+}
+
+func anyField(t reflect.Type, matches func(reflect.StructField) bool) bool {
+	for i := range t.NumField() {
+		if matches(t.Field(i)) {
+			return true
+		}
+	}
+	return false
+}
+
+func hasElements(t reflect.Type) bool {
+	return (isCollection(t.Kind()) || t.Kind() == reflect.Array) && !encodesItself(t)
+}
+
+// remembered returns a predicate that evaluates another once for each type.
+func remembered(predicate func(reflect.Type) bool) func(reflect.Type) bool {
+	var known sync.Map
+	return func(t reflect.Type) bool {
+		answer, isKnown := known.Load(t)
+		if !isKnown {
+			answer = predicate(t)
+			known.Store(t, answer)
+		}
+		return answer.(bool)
+	}
+}
+
+func pointee(t reflect.Type) reflect.Type {
+	if t.Kind() == reflect.Pointer {
+		return t.Elem()
+	}
+	return t
+}
+
+// typeName returns the name of a type without its package and its type arguments.
+func typeName(t reflect.Type) string {
+	name, _, _ := strings.Cut(pointee(t).Name(), "[")
+	if name == "" {
+		return "machine"
+	}
+	return name
+}
