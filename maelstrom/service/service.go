@@ -109,9 +109,10 @@ type Service[C, R any] struct {
 	Ops map[string]Kind
 
 	// Decode turns a Write or Read request into a command, before it enters the log. The default
-	// unmarshals the body into C. An error is sent as code 12, unless it is an *Error. The default
-	// ignores unknown fields. Take the type from Request.Type, because json.Unmarshal also accepts
-	// a field TYPE.
+	// unmarshals the body into C. It refuses a write that sets a field which C lacks, and a read
+	// that misspells one. A Decode of your own refuses such fields with Request.Unmarshal. An error
+	// is sent as code 12, unless it is an *Error. Take the type from Request.Type, because package
+	// json also accepts a field TYPE.
 	//
 	// Decode runs at the node that was asked, and may be called concurrently. If that node is a
 	// witness or not a member, it forwards the request, and a member calls Decode again.

@@ -74,7 +74,7 @@ func TestAcceptedRequestsFitEverywhere(t *testing.T) {
 		{"the longest", `"` + strings.Repeat("<", (maxRequest-100)/short.Step()) + `"`, "ok"},
 	}
 	// The default codec writes U+2028 as six bytes, but only from a string that it has decoded.
-	type text struct{ Value any }
+	type text struct{ Key, Value any }
 	store := service.Service[text, text]{
 		Name: "store", Ops: map[string]service.Kind{"write": service.Write, "read": service.Read},
 		New:   func() service.Machine[text, text] { return &register[text]{} },

@@ -12,6 +12,7 @@ import (
 	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/base/jsonl"
 	"maelraft/maelstrom/internal/base/naming"
+	"maelraft/maelstrom/internal/base/strict"
 	"maelraft/raft"
 )
 
@@ -31,6 +32,19 @@ func (c changeRequest) adds() bool {
 		return true
 	}
 	return false
+}
+
+// fields returns those that a request for the change may have.
+func (c changeRequest) fields() []string {
+	switch {
+	case c.kind == raft.Replace:
+		return []string{"voters"}
+	case c.kind == raft.SetAddresses:
+		return []string{"addresses"}
+	case c.adds():
+		return []string{"node", "address"}
+	}
+	return []string{"node"}
 }
 
 // serveChange serves a membership change or a leadership transfer.
@@ -57,6 +71,9 @@ func (n *Node) serveChange(r *request, done func(outcome)) {
 func (n *Node) parseChange(r *request) (changeRequest, error) {
 	f := jsonl.Fields{Object: r.Body}
 	c := changeRequest{kind: raft.ChangeKind(r.typ)}
+	if err := strict.Only(r.Body, c.fields()...); err != nil {
+		return c, err
+	}
 	switch {
 	case r.typ == backend.TypeTransfer:
 		c.kind = raft.Lead

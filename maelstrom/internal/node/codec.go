@@ -42,8 +42,8 @@ func (t valueType) unmarshal(text []byte) (any, error) {
 // float64, or the escape of a surrogate.
 var mayBeAltered = regexp.MustCompile(`\d{16}|\\u[dD]`)
 
-// decodeBody is the default Service.Decode. It is json.Unmarshal, but fails where that would round
-// an integer in an interface, or replace half a surrogate pair, or replace the request's type.
+// decodeBody is json.Unmarshal, but fails where that would round an integer in an interface, or
+// replace half a surrogate pair, or replace the request's type.
 func (t valueType) decodeBody(r service.Request) (c any, err error) {
 	if c, err = t.unmarshal(r.Body); err != nil {
 		return c, err

@@ -38,6 +38,8 @@ func serviceOf[C, R any](typed service.Service[C, R], shortcuts Shortcuts) Servi
 		codec:   checkedCodec(codecOf(withJSON(typed.Codec))),
 		opType:  typeOf[C](),
 		results: newResults(typeOf[R](), typed.Reply != nil, shortcuts),
+
+		checkFields: shortcuts.CheckFields,
 	}
 	if typed.New != nil {
 		s.newState = func() state { return stateOf(typed.New()) }

@@ -131,6 +131,20 @@ func Members(valid []byte) iter.Seq2[string, []byte] {
 	}
 }
 
+// Elements is Members for an array.
+func Elements(valid []byte) iter.Seq2[int, []byte] {
+	return func(yield func(int, []byte) bool) {
+		valid := bytes.TrimSpace(valid)
+		if len(valid) == 0 || valid[0] != '[' {
+			return
+		}
+		gjson.Parse(view(valid)).ForEach(func(i, value gjson.Result) bool {
+			end := value.Index + len(value.Raw)
+			return yield(int(i.Num), valid[value.Index:end:end])
+		})
+	}
+}
+
 // Peek returns the raw value of the first member with a plain name, or nil, without validating or
 // splitting the text. It is for labels and refusals, where a full parse would cost too much.
 func Peek(text []byte, name string) []byte {

@@ -30,6 +30,16 @@ func DidYouMean(typed string, names []string) string {
 	return " (did you mean " + best + "?)"
 }
 
+// IsTypo reports whether some edits turn typed into a name, in any case. A short name allows fewer,
+// because all short names are near each other.
+func IsTypo(typed, name string, edits int) bool {
+	edits = min(edits, len(name)/3)
+	if len(typed) > len(name)+edits { // typed may be very long
+		return false
+	}
+	return typos(strings.ToLower(typed), strings.ToLower(name)) <= edits
+}
+
 // typos is the edit distance of two words, in which a swap of adjacent letters counts as one edit.
 func typos(a, b string) int {
 	d := make([][]int, len(a)+1) // d[i][j] is the distance from a[:i] to b[:j]

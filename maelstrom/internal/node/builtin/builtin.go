@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"maelraft/maelstrom/internal/base/jsonl"
+	"maelraft/maelstrom/internal/base/strict"
 	"maelraft/maelstrom/internal/base/suggest"
 	"maelraft/maelstrom/internal/node"
 	"maelraft/maelstrom/service"
@@ -18,16 +20,21 @@ const Default = "lin-kv"
 
 var workloads = index(
 	checkedWith(LinKV(), linKVShortcuts),
-	checked(Echo()),
-	checked(UniqueIDs()),
-	checked(Broadcast()),
-	checked(GSet()),
-	checked(GCounter()),
-	checked(PNCounter()),
-	checked(Kafka()),
-	checked(TxnListAppend()),
-	checked(TxnRWRegister()),
+	checked(Echo(), nil),
+	checked(UniqueIDs(), nil),
+	checked(Broadcast(), writeFields{"broadcast": {"message"}}),
+	checked(GSet(), writeFields{"add": {"element"}}),
+	checked(GCounter(), writeFields{"add": {"delta"}}),
+	checked(PNCounter(), writeFields{"add": {"delta"}}),
+	checked(Kafka(), writeFields{"send": {"key", "msg"}, "commit_offsets": {"offsets"}}),
+	checked(TxnListAppend(), writeFields{"txn": {"txn"}}),
+	checked(TxnRWRegister(), writeFields{"txn": {"txn"}}),
 )
+
+// writeFields has the fields that a workload's Decode reads, for each type of write.
+type writeFields map[string][]string
+
+func (f writeFields) check(body jsonl.Object) error { return strict.Only(body, f[body.Type()]...) }
 
 // Names returns the names of the workloads, sorted.
 func Names() []string { return slices.Sorted(maps.Keys(workloads)) }
@@ -42,8 +49,8 @@ func Find(name string) (node.Service, error) {
 	return s, nil
 }
 
-func checked[C, R any](s service.Service[C, R]) node.Service {
-	return checkedWith(s, node.Shortcuts{})
+func checked[C, R any](s service.Service[C, R], known writeFields) node.Service {
+	return checkedWith(s, node.Shortcuts{CheckFields: known.check})
 }
 
 func checkedWith[C, R any](s service.Service[C, R], shortcuts node.Shortcuts) node.Service {

@@ -33,6 +33,7 @@ var linKVShortcuts = node.Shortcuts{
 	UsualResults: []any{
 		kv.Result{Status: kv.OK}, kv.Result{Status: kv.Mismatch}, kv.Result{Status: kv.KeyMissing},
 	},
+	CheckFields: checkKVFields,
 }
 
 // parseOperation reads the fields that an operation needs, from a request or from the log.

@@ -99,6 +99,9 @@ func executeRequest(store *kv.Store, line []byte) error {
 	if op := kv.Op(body.Type()); op != kv.Write && op != kv.SetLimit {
 		return errors.New("this is neither a write nor a set_limit request")
 	}
+	if err := checkKVFields(body); err != nil {
+		return err
+	}
 	linKV := LinKV()
 	command, err := linKV.Decode(service.Request{
 		Type: body.Type(), Field: func(name string) json.RawMessage { return body.Get(name) },
