@@ -18,6 +18,7 @@ type Status struct {
 	SnapshotError string `json:"snapshot_error"`
 	Failed        bool
 	Failure       string // why
+	FailedEntry   uint64 `json:"failed_entry"` // the index of the command; 0 for another cause
 	Hung          string // the call of the service that has not returned
 	Remedy        string // what to do about either
 	Full          bool

@@ -72,6 +72,25 @@ func TestFailureIsLoggedAndReturnedWithItsRemedy(t *testing.T) {
 	})
 }
 
+type fragileCounter struct{ counter }
+
+func (*fragileCounter) Apply(addition) addition { panic("no such row") }
+
+// The probes of --metrics-addr show this index in place of the failure's text.
+func TestStatusNamesTheFailedEntry(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newSoleMember(t, counterService(&fragileCounter{}), &memory{})
+		n.Start()
+		time.Sleep(5 * time.Second)
+		submit(n, "c1", 1, `{"type":"add","N":1}`)
+		time.Sleep(time.Minute)
+		s := n.describe(n.Status())
+		if !strings.Contains(s.Failure, fmt.Sprintf("at index %d:", s.FailedEntry)) {
+			t.Errorf("the entry is %d, and the failure %q", s.FailedEntry, s.Failure)
+		}
+	})
+}
+
 type unreadableCounter struct{ counter }
 
 func (*unreadableCounter) Query(addition) addition { panic("no such row") }

@@ -1,10 +1,13 @@
 package node
 
 import (
+	"errors"
+
 	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/backend/drops"
 	"maelraft/maelstrom/internal/base/jsonl"
 	"maelraft/raft"
+	"maelraft/raft/driver"
 )
 
 // status has the fields of status_ok. Other packages decode it into a backend.Status.
@@ -38,6 +41,8 @@ type status struct {
 	Failure string `json:"failure,omitempty"`
 	Hung    string `json:"hung,omitempty"`
 	Remedy  string `json:"remedy,omitempty"`
+	// FailedEntry is the index of the command at which the node has failed, if there is one.
+	FailedEntry raft.Index `json:"failed_entry,omitempty"`
 	// Disk is absent unless the node's disk has a problem.
 	Disk *backend.Disk `json:"disk,omitempty"`
 	// SnapshotError says why the service's last snapshot has failed.
@@ -85,6 +90,9 @@ func (n *Node) describe(s raft.Status) status {
 		d.Failed = true
 		d.Failure = err.Error()
 		d.Remedy = n.remedy(err)
+		if entry := (*driver.EntryError)(nil); errors.As(err, &entry) {
+			d.FailedEntry = entry.Index
+		}
 	}
 	if d.Failed || d.Full || d.Disk.Suspends() {
 		d.Role = "none"

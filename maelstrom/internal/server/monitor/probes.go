@@ -9,7 +9,10 @@ import (
 	"net/http"
 	"time"
 
+	official "github.com/jepsen-io/maelstrom/demo/go"
+
 	"maelraft/maelstrom/internal/backend"
+	"maelraft/maelstrom/internal/base/sockets"
 	"maelraft/maelstrom/internal/server/httpapi"
 )
 
@@ -40,16 +43,23 @@ type Probes struct {
 	// TakeUnserved reports whether a request, also one of Call, has not been served since it was
 	// last called. It must be set if Call is.
 	TakeUnserved func() bool
+
+	// hidesData leaves out the texts that come from the service's code, which may quote its data.
+	hidesData bool
 }
 
 // Register adds /livez and /readyz to a server's routes.
 func (p Probes) Register(routes *http.ServeMux) {
-	routes.Handle("GET /livez", probe(p.alive))
-	routes.Handle("GET /readyz", probe(p.ready))
+	routes.Handle("GET /livez", p.handler(Probes.alive))
+	routes.Handle("GET /readyz", p.handler(Probes.ready))
 }
 
-func probe(check func(context.Context) (reply string, err error)) http.HandlerFunc {
+func (p Probes) handler(check func(Probes, context.Context) (string, error)) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
+		p := p
+		if sockets.BrowserHeader(r) != "" { // the guard against foreign pages exempts the probes
+			p.hidesData = true
+		}
 		if r.ContentLength == 0 { // a body may never arrive
 			httpapi.MarkBusy(r)
 		}
@@ -57,7 +67,7 @@ func probe(check func(context.Context) (reply string, err error)) http.HandlerFu
 		// client timeout. An expired deadline cannot be extended, so it is cleared first.
 		response := http.NewResponseController(w)
 		_ = response.SetWriteDeadline(time.Time{})
-		reply, err := check(r.Context())
+		reply, err := check(p, r.Context())
 		_ = response.SetWriteDeadline(time.Now().Add(writeTimeout))
 		if err != nil {
 			http.Error(w, err.Error(), http.StatusServiceUnavailable)
@@ -88,7 +98,7 @@ func (p Probes) requestStatus(ctx context.Context) backend.Reply {
 // Status returns the node's status. It is empty if there is none in time.
 func (p Probes) Status(ctx context.Context) (s backend.Status) {
 	_ = json.Unmarshal(p.StatusText(ctx), &s)
-	return s
+	return p.visible(s)
 }
 
 // CheckAlive fails only if the node has left the cluster until its process is replaced. The error
@@ -190,6 +200,9 @@ func (p Probes) checkRead(ctx context.Context) error {
 
 // explainFailedRead asks for the status again, because the read may have waited for the disk.
 func (p Probes) explainFailedRead(ctx context.Context, reply backend.Reply) error {
+	if p.hidesData && reply.Code == official.Crash { // the node may have failed during the read
+		reply.Text = "error 13"
+	}
 	if disk := p.Status(ctx).Disk; disk != nil {
 		return fmt.Errorf("%s; a read fails: %s", disk, reply.Text)
 	}
@@ -213,5 +226,5 @@ func (p Probes) checkStatus(ctx context.Context) error {
 		return errors.New(s.DescribeHang())
 	}
 	isJoining := p.IsJoining != nil && p.IsJoining()
-	return cmp.Or(checkFailure(s), checkMember(s, p.Name, isJoining))
+	return cmp.Or(checkFailure(p.visible(s)), checkMember(s, p.Name, isJoining))
 }

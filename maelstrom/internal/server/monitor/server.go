@@ -1,5 +1,5 @@
 // Package monitor serves what monitoring systems request from a node: the probes /livez and
-// /readyz, and on --metrics-addr also /metrics. None of them shows the service's data.
+// /readyz, and on --metrics-addr also /metrics. That port never shows the service's data.
 package monitor
 
 import (
@@ -64,6 +64,7 @@ func Serve(
 		httpapi.MarkBusy(r)
 		page.ServeHTTP(w, r)
 	})
+	probes.hidesData = true // this port asks for no certificate
 	probes.Register(routes)
 	web := &http.Server{Handler: routes, ReadTimeout: ReadTimeout, WriteTimeout: writeTimeout}
 	web.SetKeepAlivesEnabled(false)

@@ -3,12 +3,31 @@ package monitor
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"slices"
 
 	"maelraft/maelstrom/internal/backend"
 )
 
 var errJoining = errors.New("the node is joining, and is not a voter yet")
+
+// visible returns a status as the probes may show it. The text of a panic or of an error in the
+// service's code may quote a command or the state.
+func (p Probes) visible(s backend.Status) backend.Status {
+	if !p.hidesData {
+		return s
+	}
+	const where = "its log and 'maelraft status' have the cause"
+	s.Failure = where
+	if s.FailedEntry != 0 {
+		s.Failure = fmt.Sprintf("it cannot execute the committed command at index %d; %s",
+			s.FailedEntry, where)
+	}
+	if s.SnapshotError != "" {
+		s.SnapshotError = "the node's last snapshot has failed; " + where
+	}
+	return s
+}
 
 // checkFailure returns an error for a node that has failed.
 func checkFailure(s backend.Status) error {
