@@ -16,7 +16,6 @@ import (
 
 	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/base/jsonl"
-	"maelraft/maelstrom/internal/base/naming"
 	"maelraft/maelstrom/internal/base/sockets"
 	"maelraft/maelstrom/internal/server/httpapi"
 	"maelraft/maelstrom/internal/server/limits"
@@ -112,7 +111,6 @@ func newMember(cfg config) *member {
 	m.endpoint = httpapi.NewEndpoint(httpapi.EndpointConfig{
 		Node: m.backend, Timeout: cfg.timeout, IsReserved: m.isReserved,
 		Log: cfg.log, Limits: cfg.limits,
-		IsLinKV: inProcess && naming.ServiceOf(cfg.linkName) == "",
 	})
 	if !inProcess {
 		m.lines = newLineNode(m)

@@ -19,6 +19,10 @@ func TestDroppedWriteIsNoSuccess(t *testing.T) {
 		for _, test := range []struct{ request, status, text string }{
 			{"GET /?client=a" + header + "\r\n", "405", "a redirect"},
 			{"GET /" + header + "Content-Type: application/json\r\n\r\n", "405", "a redirect"},
+			{"HEAD /" + header + "\r\n", "405", ""},
+			{"GET /" + header + "\r\n", "405", "This is n1"},
+			{"GET / HTTP/1.0\r\n\r\n", "405", "This is n1"},
+			{"GET /compare" + header + "\r\n", "405", ""},
 			{"GET /" + header + body, "405", "needs POST"},
 			{"PUT /" + header + body, "405", "needs POST"},
 			{"HEAD /" + header + body, "405", ""},
@@ -29,9 +33,6 @@ func TestDroppedWriteIsNoSuccess(t *testing.T) {
 
 			{"GET /faults" + header + chunked + "0\r\n\r\n", "200", "{}"},
 			{"GET /livez" + header + body, "200", "alive"},
-			{"HEAD /" + header + "\r\n", "200", ""},
-			{"GET /" + header + "\r\n", "200", "This is n1"},
-			{"GET / HTTP/1.0\r\n\r\n", "200", "This is n1"},
 		} {
 			conn := c.connect()
 			fmt.Fprint(conn, test.request)

@@ -104,12 +104,11 @@ func (m *member) registerMetrics() {
 	)
 }
 
-// serveWelcome tells a user with a browser how to send a request.
-func (m *member) serveWelcome(w http.ResponseWriter, r *http.Request) {
-	if httpapi.HasLostBody(r) {
-		w.Header().Set("Allow", http.MethodPost)
-		w.WriteHeader(http.StatusMethodNotAllowed)
-	}
+// serveWelcome tells a user with a browser how to send a request. Its status is an error, because a
+// redirect can turn a write into this very request, and a client takes 200 for its success.
+func (m *member) serveWelcome(w http.ResponseWriter, _ *http.Request) {
+	w.Header().Set("Allow", http.MethodPost)
+	w.WriteHeader(http.StatusMethodNotAllowed)
 	curl := "curl"
 	if m.credentials != nil {
 		curl += " --cacert " + sockets.AuthorityFile + " --cert " + sockets.ClientFile
@@ -121,9 +120,6 @@ func (m *member) serveWelcome(w http.ResponseWriter, r *http.Request) {
 		"GET / executes nothing. If you sent a POST, a redirect has changed its method:\n"+
 		"use the final URL, or redirect with status 307 or 308.\n",
 		m.name, m.cluster, curl, m.credentials.Scheme(), m.mesh.Address(m.name))
-	if warning := w.Header().Get(httpapi.WarningHeader); warning != "" {
-		fmt.Fprintf(w, "\n%s\n", warning)
-	}
 }
 
 // serveLink accepts a link. Those of the services share the port of their program.

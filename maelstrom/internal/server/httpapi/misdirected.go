@@ -56,11 +56,3 @@ func isMeantForPost(routes *http.ServeMux, r *http.Request) bool {
 	_, err := io.CopyN(io.Discard, r.Body, 1) // a chunked body may be empty
 	return err != io.EOF
 }
-
-// HasLostBody reports whether a GET has what only a POST needs, so that a redirect must have
-// changed its method. Without such a trace it equals a health check of the path /, which has to
-// succeed.
-func HasLostBody(r *http.Request) bool {
-	hasTrace := r.URL.Query().Has("client") || r.Header.Get("Content-Type") != ""
-	return r.Method == http.MethodGet && hasTrace
-}

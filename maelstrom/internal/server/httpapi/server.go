@@ -8,7 +8,7 @@
 //
 // The Server around it limits the connections (connections.go, closures.go), refuses foreign web
 // pages (browsers.go) and writes that are not POSTs (misdirected.go), and shows the metrics
-// (metrics.go). warnings.go tells a client which parts of its request or URL have no effect.
+// (metrics.go). query.go refuses a URL that seems to protect a write, but does not.
 package httpapi
 
 import (
@@ -77,7 +77,7 @@ func NewServer(ctx context.Context, cfg Config) *Server {
 	s.Routes.Handle("POST /{$}", cfg.Endpoint)
 	s.Routes.HandleFunc("GET /stream", s.serveStream)
 	s.Routes.Handle("GET /metrics", newMetricsPage(cfg.Metrics))
-	routes := warnOfQuery(refuseMisdirected(s.Routes))
+	routes := refuseMisdirected(s.Routes)
 	s.http = &http.Server{
 		Handler:           s.shareCapacity(refuseForeignPages(cfg.IsNodeHost, routes)),
 		BaseContext:       func(net.Listener) context.Context { return ctx },
