@@ -40,8 +40,11 @@ func (r *Replica[C, R]) queueLookUp(req *request[C, R]) bool {
 	return true
 }
 
-// lookUp refuses a command that does not decode, answers one that the state machine remembers
-// having executed, and admits any other.
+// logGuard is a Preparer that refuses some commands, as session.Machine does.
+type logGuard[C any] interface{ CheckBeforeLog(command C) error }
+
+// lookUp refuses a command that does not decode or that a logGuard rejects, answers one that the
+// state machine remembers having executed, and admits any other.
 func (r *Replica[C, R]) lookUp(req *request[C, R], now func() time.Duration) {
 	if r.ended() != nil {
 		r.owner.admit(req, now) // the node refuses it
@@ -53,6 +56,9 @@ func (r *Replica[C, R]) lookUp(req *request[C, R], now func() time.Duration) {
 		command, err = r.checkAndKeep(req)
 	} else {
 		command, err = r.decode(req.body)
+	}
+	if m, ok := r.Machine.(logGuard[C]); ok && err == nil {
+		err = m.CheckBeforeLog(command)
 	}
 	if err == nil {
 		if result, known := r.known(command); known {

@@ -7,7 +7,15 @@ import (
 	"maelraft/raft"
 )
 
-// CaptureAfter is CaptureStream without the answers to the commands up to an index. It is for
+// CaptureShared is CaptureStream without what TrackClients records, in which equal replicas may
+// differ. It is for driver.Driver.HashWith.
+func (m *Machine[C, R]) CaptureShared() func(w io.Writer) error {
+	shared := *m
+	shared.history = nil
+	return shared.CaptureStream()
+}
+
+// CaptureAfter is CaptureShared without the answers to the commands up to an index. It is for
 // driver.Driver.HashWith, and not for a restore. An answer from a snapshot may have been stored by
 // another version of the program, with another digest or more fields, so two nodes can differ in
 // those although their states are equal.

@@ -4,8 +4,8 @@
 // Start with session.go: Command and Result are the input and output of a machine with sessions,
 // and Machine.Apply implements the rule below. snapshot.go has the snapshot format, and stream.go
 // passes it through piece by piece. results.go and altered.go deal with results that JSON cannot
-// carry. floors.go serves commands without Seen. format2.go is needed only for the data of release
-// 1.
+// carry. floors.go serves commands without Seen, and history.go a server that sets Seen for its
+// clients. format2.go is needed only for the data of release 1.
 //
 // # The rule
 //
@@ -41,7 +41,7 @@
 // retry gets a new Seen, only the stored answer protects it: it is not executed twice as long as
 // that answer is stored. As in the thesis, each client's last answer is kept, unless the number of
 // clients exceeds the limits. Its older answers are kept while they are among the most recent of
-// all clients.
+// all clients. A server can refuse a later retry before the log; see Machine.TrackClients.
 //
 // A command never gets the answer of a different command, provided that a digest distinguishes two
 // commands with the same ID. A client that restarts with its old name and reuses IDs breaks this: a

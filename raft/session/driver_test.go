@@ -1,6 +1,7 @@
 package session_test
 
 import (
+	"errors"
 	"log/slog"
 	"testing"
 
@@ -9,17 +10,36 @@ import (
 	"maelraft/raft/session"
 )
 
-// A program gives each request a client name and an ID, and nothing else.
-func TestDriverSetsSeen(t *testing.T) {
+func startCounter(t *testing.T) *driver.Driver[session.Command[int], session.Result[int]] {
+	t.Helper()
 	machine, _ := session.New(&counter{}, nil, session.Limits{Answers: 8})
 	node, err := driver.Start(driver.Options[session.Command[int], session.Result[int]]{
 		Settings: raft.Settings{ID: "a", Members: []raft.NodeID{"a"}},
-		Machine:  machine, Log: slog.New(slog.DiscardHandler),
+		Machine:  machine, Storage: &driver.MemoryStorage{}, Log: slog.New(slog.DiscardHandler),
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer node.Stop()
+	t.Cleanup(func() { node.Stop() })
+	return node
+}
+
+func TestCommandWithoutAClientIsRefused(t *testing.T) {
+	node := startCounter(t)
+	for id := range uint64(2) {
+		_, err := node.Apply(t.Context(), session.Command[int]{ID: id, Op: 1})
+		if !errors.Is(err, session.ErrNoClient) || errors.Is(err, raft.ErrUnknown) {
+			t.Errorf("the command with the ID %d gets %v", id, err)
+		}
+	}
+	if got, err := node.Read(t.Context(), session.Command[int]{}); err != nil || got.Result != 0 {
+		t.Errorf("a read gets %v, %v", got, err)
+	}
+}
+
+// A program gives each request a client name and an ID, and nothing else.
+func TestDriverSetsSeen(t *testing.T) {
+	node := startCounter(t)
 	want := func(id uint64, want session.Result[int]) {
 		t.Helper()
 		got, err := node.Apply(t.Context(), session.Command[int]{Client: "alice", ID: id, Op: 1})

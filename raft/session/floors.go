@@ -37,10 +37,7 @@ func (m *Machine[C, R]) Prepare(c Command[C]) (prepared Command[C], differs bool
 	if m.floors == nil || m.mayHaveExecuted(c) {
 		return c, false
 	}
-	c.Seen = m.forgotten
-	if n := len(m.recent); n > 0 {
-		c.Seen = max(c.Seen, m.recent[n-1].index)
-	}
+	c.Seen = m.lastIndex()
 	return c, true
 }
 

@@ -48,7 +48,7 @@ func (t *oldTable[R]) encode() []byte {
 		}
 		for _, a := range c.answers {
 			out = binary.LittleEndian.AppendUint64(binary.AppendUvarint(out, a.id), a.digest)
-			out = binary.AppendUvarint(out, results.number(&a.result))
+			out = binary.AppendUvarint(out, results.number(&a.result).number)
 		}
 	}
 	head := binary.AppendUvarint([]byte{versionMixed}, uint64(t.evicted))
@@ -73,7 +73,7 @@ func readOldTable[R comparable](r *reader, form byte, limits Limits) (*oldTable[
 func decodeOldTable[R comparable](r *reader) *oldTable[R] {
 	t := newOldTable[R]()
 	t.evicted = raft.Index(r.number())
-	results := decodeResults[R](r)
+	results := decodeResults[R](r, readTexts(r))
 	for range r.items {
 		c := &oldClient[R]{name: string(r.bytes(r.number()))}
 		c.since, c.floor, c.last = raft.Index(r.number()), r.number(), raft.Index(r.number())

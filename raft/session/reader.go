@@ -26,8 +26,10 @@ type reader struct {
 	err  error
 }
 
+func readerOf(b []byte) *reader { return &reader{from: bytes.NewReader(b)} }
+
 // again returns a reader of what this one has read after the version.
-func (r *reader) again() *reader { return &reader{from: bytes.NewReader(r.read[1:])} }
+func (r *reader) again() *reader { return readerOf(r.read[1:]) }
 
 func (r *reader) fail(err error) {
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {

@@ -9,8 +9,8 @@ import (
 
 // A snapshot holds results as JSON, which cannot bring every Go value back. A node must start from
 // its own snapshot all the same. So a result that cannot be restored is lost: its command still
-// counts as executed, and a retry gets Forgotten. A retry changes no state whatever its status, so
-// the replicas stay equal, provided that a lost result keeps its size (Sizer).
+// counts as executed, and a retry gets Forgotten. A retry changes no state whatever its status, and
+// a lost result keeps its size (Sizer), so the replicas stay equal.
 
 // stored is the result of an answer.
 type stored[R any] struct {
@@ -22,6 +22,8 @@ type stored[R any] struct {
 type lostResult struct {
 	text string // its JSON, for the next snapshot
 	size int    // see Sizer
+	// isNoted says that only the snapshot's note shows the loss, or the size.
+	isNoted bool
 }
 
 // forRetry returns what a retry of the command gets.
@@ -42,22 +44,6 @@ func (s *stored[R]) size() int {
 	return 0
 }
 
-// text returns the JSON of the result.
-func (s *stored[R]) text() string {
-	if s.lost != nil {
-		return s.lost.text
-	}
-	if raw, is := any(s.value).(rawResult); is {
-		return string(raw)
-	}
-	text, err := json.Marshal(s.value)
-	if err != nil {
-		// This is a bug in the result type, which every node hits at its first snapshot with it.
-		panic(fmt.Sprintf("session: cannot marshal a result as JSON: %v", err))
-	}
-	return string(text)
-}
-
 // rawResult is the JSON of a result as a snapshot has it. The form of a snapshot is checked with
 // these, because a result type that has gained a field marshals to another text.
 type rawResult string
@@ -67,15 +53,19 @@ func (r *rawResult) UnmarshalJSON(text []byte) error {
 	return nil
 }
 
-// decodeResults reads the results of a snapshot.
-func decodeResults[R comparable](r *reader) (results []stored[R]) {
+// readTexts reads the JSON of the results of a snapshot.
+func readTexts(r *reader) (texts []string) {
 	for range r.items {
-		var result stored[R]
-		text := r.bytes(r.number())
-		if r.err == nil {
-			result, r.err = restoreResult[R](text)
-		}
-		results = append(results, result)
+		texts = append(texts, string(r.bytes(r.number())))
+	}
+	return texts
+}
+
+// decodeResults returns the results that the texts of a snapshot stand for.
+func decodeResults[R comparable](r *reader, texts []string) []stored[R] {
+	results := make([]stored[R], len(texts))
+	for i := 0; i < len(texts) && r.err == nil; i++ {
+		results[i], r.err = restoreResult[R]([]byte(texts[i]))
 	}
 	return results
 }
@@ -85,7 +75,7 @@ func decodeResults[R comparable](r *reader) (results []stored[R]) {
 func restoreResult[R comparable](text []byte) (stored[R], error) {
 	var s stored[R]
 	err := withoutPanic(func() error { return json.Unmarshal(text, &s.value) })
-	// Size must depend only on what JSON carries, but may not expect the rest to be missing.
+	// Size may not expect that JSON has lost a part of the result.
 	var size int
 	err = cmp.Or(err, withoutPanic(func() error { size = s.size(); return nil }))
 	// If an interface now holds a map or a slice, it may have held a struct or an array. A caller
@@ -93,10 +83,13 @@ func restoreResult[R comparable](text []byte) (stored[R], error) {
 	if err == nil && isComparable(s.value) {
 		return s, nil
 	}
-	if !json.Valid(text) || alwaysDecodes(reflect.TypeFor[R](), map[reflect.Type]bool{}) {
+	if !json.Valid(text) {
 		return s, err
 	}
-	return stored[R]{lost: &lostResult{string(text), size}}, nil
+	if string(text) != noJSON && alwaysDecodes(reflect.TypeFor[R](), map[reflect.Type]bool{}) {
+		return s, err
+	}
+	return stored[R]{lost: &lostResult{text: string(text), size: size}}, nil
 }
 
 // isComparable reports whether a value can be the key of a map. It cannot if one of its interfaces

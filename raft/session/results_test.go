@@ -2,15 +2,13 @@ package session
 
 import (
 	"bytes"
+	"encoding/json"
 	"errors"
-	"log/slog"
-	"reflect"
-	"strings"
+	"math"
+	"math/big"
+	"net/netip"
 	"testing"
 	"time"
-
-	"maelraft/raft"
-	"maelraft/raft/driver"
 )
 
 type (
@@ -56,117 +54,183 @@ func (b bill) Size() int {
 	return len(b.Text)
 }
 
-// What a retry gets after a restore.
-const same, altered, forgotten = "the same result", "an altered result", "Forgotten"
+// hiding has JSON methods that carry only one of its fields.
+type hiding struct{ shown, hidden int }
 
-func TestRetryAfterARestore(t *testing.T) {
-	const retyped = "an interface loses the type "
+func (h hiding) MarshalJSON() ([]byte, error)     { return json.Marshal(h.shown) }
+func (h *hiding) UnmarshalJSON(text []byte) error { return json.Unmarshal(text, &h.shown) }
+
+// unwritable has a JSON method that panics.
+type unwritable struct{ N int }
+
+func (unwritable) MarshalJSON() ([]byte, error) { panic("not implemented") }
+
+// ring is cyclic, also when it comes from JSON.
+type ring struct{ next *ring }
+
+func (*ring) MarshalJSON() ([]byte, error) { return []byte("1"), nil }
+func (r *ring) UnmarshalJSON([]byte) error { r.next = r; return nil }
+
+func TestOrdinaryResultSurvivesARestore(t *testing.T) {
+	loop := &ring{}
+	loop.next = loop
 	day := time.Date(2000, 1, 2, 0, 0, 0, 0, time.UTC)
-	retryGets(t, mixed{}, same, "")
-	retryGets(t, (*mixed)(nil), same, "")
-	retryGets(t, mixed{Value: "a"}, same, "")
-	retryGets(t, mixed{Value: 1.5}, same, "")
-	retryGets(t, mixed{Cache: 1}, altered, "field Cache: its tag omits it")
-	retryGets(t, mixed{Value: 1}, altered, "field Value: "+retyped+"int")
-	retryGets(t, mixed{Value: "\xff"}, altered, "not UTF-8")
-	retryGets(t, mixed{hidden: true}, altered, "field hidden: it is not exported")
-	retryGets(t, mixed{Value: receipt{7}}, forgotten, retyped+"session.receipt")
-	retryGets(t, mixed{Value: [1]int{7}}, forgotten, retyped+"[1]int")
-	retryGets(t, mixed{Value: map[string]any{"a": 1.0}}, forgotten, "holds a map or a slice")
-	retryGets(t, mixed{Value: []string{"a"}}, forgotten, retyped+"[]string")
-	retryGets(t, mixed{Cache: func() {}}, altered, "field Cache: its tag omits it")
-	retryGets(t, [1]any{[]any{}}, forgotten, "holds a map or a slice")
-	retryGets[any](t, []any{"a"}, forgotten, "holds a map or a slice")
-	retryGets(t, mixed{Err: errors.New("no funds")}, forgotten, "field Err: "+retyped)
-	retryGets(t, &mixed{Value: []any{"a", map[string]any{"b": true}}}, same, "")
-	retryGets(t, &mixed{Value: []any{"a", 1, "b"}}, altered, retyped+"int")
-	retryGets(t, day, same, "")
-	retryGets(t, dated{Time: day}, same, "")
-	retryGets(t, dated{day, 1}, altered, "field N: the JSON method of an embedded field")
-	retryGets(t, embedding{receipt{7}}, same, "")
-	retryGets(t, pointing{&receipt{7}}, forgotten, "not exported")
-	retryGets(t, struct{ r receipt }{receipt{7}}, altered, "not exported")
-	retryGets(t, &map[color]int{1: 1}, forgotten, "")
-	retryGets(t, &map[int]color{1: 1}, forgotten, "")
-	retryGets(t, tagged{new(int)}, forgotten, "its tag")
-	retryGets(t, fragile{1}, forgotten, "")
-	retryGets(t, bill{Value: receipt{7}}, forgotten, retyped)
+	survives(t, mixed{})
+	survives(t, (*mixed)(nil))
+	survives(t, mixed{Value: "<a>"})
+	survives(t, mixed{Value: 1.5})
+	survives(t, &mixed{Value: []any{"a", map[string]any{"b": true}}})
+	survives(t, day)
+	survives(t, time.Now().In(time.FixedZone("east", 3600)))
+	survives(t, time.Now())
+	survives(t, dated{Time: day})
+	survives(t, embedding{receipt{7}})
+	survives(t, hiding{shown: 1})
+	survives(t, new(big.Int).Lsh(big.NewInt(1), 100))
+	survives(t, netip.MustParseAddr("10.0.0.1"))
+	survives(t, &chain{Next: &chain{}, Names: map[string][]string{"a": {}, "b": nil}})
+	survives(t, &struct {
+		List []int `json:",omitempty"`
+	}{[]int{}})
+	survives(t, loop)
 }
 
-// retryGets checks a result in both tables of a machine. The machine restores its own snapshot, and
-// then writes the same bytes. It warns once with the given cause, or else not at all.
-func retryGets[R comparable](t *testing.T, result R, want, cause string) {
+func TestAlteredResultIsForgottenAfterARestore(t *testing.T) {
+	cycle := &chain{}
+	cycle.Next = cycle
+	isForgotten(t, mixed{Cache: 1})
+	isForgotten(t, mixed{Cache: func() {}})
+	isForgotten(t, mixed{Value: 1})
+	isForgotten(t, mixed{Value: "\xff"})
+	isForgotten(t, mixed{hidden: true})
+	isForgotten(t, mixed{Value: receipt{7}})
+	isForgotten(t, mixed{Value: [1]int{7}})
+	isForgotten(t, mixed{Value: map[string]any{"a": 1.0}})
+	isForgotten(t, mixed{Value: []string{"a"}})
+	isForgotten(t, mixed{Value: make(chan int)})
+	isForgotten(t, mixed{Err: errors.New("no funds")})
+	isForgotten(t, [1]any{[]any{}})
+	isForgotten[any](t, []any{"a"})
+	isForgotten(t, &mixed{Value: []any{"a", 1, "b"}})
+	isForgotten(t, &map[string]any{"a": 1})
+	isForgotten(t, &map[string]int{"\xff": 1})
+	isForgotten(t, dated{time.Unix(0, 0), 1})
+	isForgotten(t, pointing{&receipt{7}})
+	isForgotten(t, struct{ r receipt }{receipt{7}})
+	isForgotten(t, struct{ f *func() }{new(func())})
+	isForgotten(t, &struct{ f func() }{func() {}})
+	isForgotten(t, &map[color]int{1: 1})
+	isForgotten(t, &map[int]color{1: 1})
+	isForgotten(t, tagged{new(int)})
+	isForgotten(t, fragile{1})
+	isForgotten(t, bill{Value: receipt{7}})
+	isForgotten(t, hiding{1, 2})
+	isForgotten(t, unwritable{1})
+	isForgotten(t, math.NaN())
+	isForgotten(t, struct{ F float64 }{math.Inf(1)})
+	isForgotten(t, cycle)
+}
+
+// survives also checks that the snapshot has no note, and so is that of release 11.
+func survives[R comparable](t *testing.T, result R) {
 	t.Helper()
-	var log strings.Builder
-	m, _ := New(constant[R]{result: result}, func(n int) uint64 { return uint64(n) }, Limits{})
-	m.source.Log = slog.New(slog.NewTextHandler(&log, nil))
-	m.Apply(1, Command[int]{ID: 1}.Format2())
-	m.Apply(2, Command[int]{ID: 2})
-	m.Apply(3, Command[int]{ID: 3})
-	warnings := strings.Count(log.String(), "\n")
-	if warnings != min(len(cause), 1) || !strings.Contains(log.String(), cause) {
-		t.Errorf("%+v: logged %q, want %q", result, &log, cause)
-	}
-	snapshot := m.Snapshot()
-	if err := m.Restore(snapshot); err != nil || strings.Contains(log.String(), "diverge") {
-		t.Fatalf("%+v: %v; logged %q", result, err, &log)
-	}
-	if strings.Contains(log.String(), "cannot be restored") != (want == forgotten) {
-		t.Errorf("%+v: the restore has logged %q", result, &log)
-	}
-	for _, id := range []uint64{1, 2} {
-		retry, got := m.Apply(4, Command[int]{ID: id}), altered
-		if retry == (Result[R]{Status: Forgotten}) {
-			got = forgotten
-		} else if reflect.DeepEqual(retry, Result[R]{Executed, result}) {
-			got = same
-		}
-		if other := m.Apply(5, Command[int]{ID: id, Op: 1}); got != want || other.Status != Reused {
-			t.Errorf("%+v: a retry gets %s, want %s; another command gets %v", result, got, want, other)
-		}
-	}
-	if again := m.Snapshot(); want != altered && !bytes.Equal(again, snapshot) {
-		t.Errorf("%+v: the snapshot %q has become %q", result, snapshot, again)
+	retry, snapshot := retryAfterRestores(t, result)
+	got, _ := json.Marshal(retry.Result)
+	want, _ := json.Marshal(result)
+	if retry.Status != Executed || !bytes.Equal(got, want) || snapshot[0] != version {
+		t.Errorf("%s: a retry gets %s %s from %q", want, retry.Status, got, snapshot)
 	}
 }
+
+func isForgotten[R comparable](t *testing.T, result R) {
+	t.Helper()
+	if retry, snapshot := retryAfterRestores(t, result); retry != (Result[R]{Status: Forgotten}) {
+		t.Errorf("%T: a retry is %s after the snapshot %q", result, retry.Status, snapshot)
+	}
+}
+
+// retryAfterRestores has a machine restore its own snapshot twice. It must write the same bytes.
+func retryAfterRestores[R comparable](t *testing.T, result R) (Result[R], []byte) {
+	t.Helper()
+	m, _ := New(constant[R]{result: result}, func(n int) uint64 { return uint64(n) }, Limits{})
+	c := Command[int]{Client: "a", ID: 1}
+	m.Apply(1, c)
+	snapshot := m.Snapshot()
+	if retry := m.Apply(2, c); retry.Status != Executed {
+		t.Errorf("%T: a retry is %s before any restore", result, retry.Status)
+	}
+	for range 2 {
+		if err := m.Restore(m.Snapshot()); err != nil {
+			t.Fatalf("%T: %v", result, err)
+		}
+	}
+	if again := m.Snapshot(); !bytes.Equal(again, snapshot) {
+		t.Errorf("%T: the snapshot %q has become %q", result, snapshot, again)
+	}
+	if other := m.Apply(3, Command[int]{Client: "a", ID: 1, Op: 1}); other.Status != Reused {
+		t.Errorf("%T: another command is %s", result, other.Status)
+	}
+	return m.Apply(4, c), snapshot
+}
+
+// outcome is a machine whose result for 1 has the same JSON as that for 0.
+type outcome struct{ nothing }
+
+func (outcome) Apply(n int) mixed { return mixed{hidden: n == 1} }
+func (outcome) Query(int) mixed   { return mixed{} }
+
+func TestOnlyTheAlteredResultIsForgotten(t *testing.T) {
+	m, _ := New(outcome{}, nil, Limits{})
+	commands := []Command[int]{{Client: "a", Op: 0}, {Client: "b", Op: 1}}
+	m.Apply(1, commands[0])
+	m.Apply(2, commands[1])
+	if err := m.Restore(m.Snapshot()); err != nil {
+		t.Fatal(err)
+	}
+	for i, want := range []Status{Executed, Forgotten} {
+		if got := m.Apply(3, commands[i]).Status; got != want {
+			t.Errorf("%+v is %s", commands[i], got)
+		}
+	}
+}
+
+func TestLostResultOfFormat2IsForgotten(t *testing.T) {
+	m, _ := New(constant[mixed]{result: mixed{Err: errors.ErrUnsupported}}, nil, Limits{})
+	c := Command[int]{Client: "a"}
+	m.Apply(1, c.Format2())
+	if err := m.Restore(m.Snapshot()); err != nil || m.Apply(2, c).Status != Forgotten {
+		t.Errorf("the retry gets %+v after %v", m.Apply(2, c), err)
+	}
+}
+
+// measured is a Sizer that panics if it is zero.
+type measured struct {
+	Bytes *int
+	Ratio float64
+}
+
+func (m measured) Size() int { return *m.Bytes }
 
 // Otherwise a restored replica would evict other answers than the rest.
 func TestLostResultKeepsItsSize(t *testing.T) {
-	inner := constant[bill]{result: bill{Text: "four", Err: errors.ErrUnsupported}}
-	running, _ := New(inner, nil, Limits{ResultBytes: 7})
-	restored, _ := New(inner, nil, Limits{ResultBytes: 7})
-	var log strings.Builder
-	restored.source.Log = slog.New(slog.NewTextHandler(&log, nil))
-	for _, hasResult := range []bool{false, true} {
-		err := restored.Restore(running.Snapshot())
-		if err != nil || strings.Contains(log.String(), "can diverge") != hasResult {
-			t.Fatalf("%v; logged %q", err, &log)
-		}
-		running.Apply(1, Command[int]{ID: 1})
+	four := 4
+	keepsSize(t, bill{Text: "four", Err: errors.ErrUnsupported})
+	keepsSize(t, bill{Value: receipt{four}})
+	keepsSize(t, measured{&four, math.NaN()})
+}
+
+func keepsSize[R comparable](t *testing.T, ofSize4 R) {
+	t.Helper()
+	running, _ := New(constant[R]{result: ofSize4}, nil, Limits{ResultBytes: 7})
+	restored, _ := New(constant[R]{result: ofSize4}, nil, Limits{ResultBytes: 7})
+	running.Apply(1, Command[int]{ID: 1})
+	if err := restored.Restore(running.Snapshot()); err != nil {
+		t.Fatal(err)
 	}
 	running.Apply(2, Command[int]{ID: 2})
 	restored.Apply(2, Command[int]{ID: 2})
 	if restored.Len() != 1 || !bytes.Equal(running.Snapshot(), restored.Snapshot()) {
-		t.Errorf("the replicas have %d and %d answers", running.Len(), restored.Len())
-	}
-}
-
-func TestFirstRestoreUsesTheNodesLog(t *testing.T) {
-	m, _ := New(constant[bill]{result: bill{Err: errors.ErrUnsupported}}, nil, Limits{})
-	m.Apply(1, Command[int]{ID: 1})
-	members := []raft.NodeID{"a"}
-	storage, update := &driver.MemoryStorage{}, raft.Update{HardState: &raft.HardState{Term: 1}}
-	update.Snapshot = &raft.Snapshot{
-		Index: 1, Term: 1, Config: raft.Configuration{Voters: members}, State: m.Snapshot(),
-	}
-	if err := errors.Join(storage.Write(update), storage.Sync()); err != nil {
-		t.Fatal(err)
-	}
-	var log strings.Builder
-	settings := raft.Settings{ID: "a", Members: members, Log: slog.New(slog.NewTextHandler(&log, nil))}
-	_, err := driver.NewReplica(settings, storage, m, driver.Codec[Command[int]]{}, 0)
-	if err != nil || !strings.Contains(log.String(), "cannot be restored") {
-		t.Errorf("%v; logged %q", err, &log)
+		t.Errorf("%T: the replicas have %d and %d answers", ofSize4, running.Len(), restored.Len())
 	}
 }
 
@@ -176,14 +240,5 @@ func TestResultThatNoSnapshotHasIsRefused(t *testing.T) {
 	}
 	if _, err := restoreResult[*chain]([]byte(`{"Next":7}`)); err == nil {
 		t.Error("accepted a result of another type")
-	}
-}
-
-func TestCyclicResultIsExecuted(t *testing.T) {
-	ring := &chain{}
-	ring.Next = ring
-	m, _ := New(constant[*chain]{result: ring}, nil, Limits{})
-	if got := m.Apply(1, Command[int]{}); got.Result != ring {
-		t.Errorf("got %v", got)
 	}
 }

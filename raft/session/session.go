@@ -3,6 +3,7 @@ package session
 import (
 	"cmp"
 	"container/list"
+	"errors"
 	"fmt"
 
 	"maelraft/internal/capture"
@@ -30,7 +31,7 @@ type Inner[C, R any] interface {
 type Command[C any] struct {
 	// Client identifies one incarnation of a client: a client that restarts must use a new name. ID
 	// identifies one of its requests. IDs may have gaps. They must increase, unless Seen is set;
-	// requests in flight may overtake each other.
+	// requests in flight may overtake each other. Only a query needs neither; see ErrNoClient.
 	Client string `json:"client"`
 	ID     uint64 `json:"id"`
 	// Seen is optional: if it is zero, Machine.Prepare sets it. Otherwise it is the log index that
@@ -39,6 +40,11 @@ type Command[C any] struct {
 	// Op is the command for the wrapped machine.
 	Op C `json:"do"`
 }
+
+// ErrNoClient is the driver's error for a command without a Client. The command has not entered the
+// log, where it would pass for the retry of another client's.
+var ErrNoClient = errors.New("session: not executed: Command.Client is empty; " +
+	"give each client a unique name, and each of its commands a new ID")
 
 // Status says whether a command was executed, and so whether Result.Result is valid.
 type Status string
@@ -91,11 +97,9 @@ type Limits struct {
 	Clients, AnswersPerClient int
 }
 
-// Sizer is a result that counts toward Limits.ResultBytes. Its size must be the same on every
-// node, also after a round trip through JSON, and in every version of the program. So it must not
-// count what JSON loses, such as the text of an error: the replicas would evict different answers,
-// and could then execute different commands. A snapshot whose results have grown beyond the limit
-// is refused.
+// Sizer is a result that counts toward Limits.ResultBytes. Its size must be the same on every node,
+// and in every version of the program, or the replicas would evict different answers. A snapshot
+// whose results have grown beyond the limit is refused.
 type Sizer interface{ Size() int }
 
 // DigestMatcher is an Inner whose digest has changed. Stored answers keep the digest that they got,
@@ -116,7 +120,7 @@ type Machine[C any, R comparable] struct {
 	memory[R]
 	old *oldTable[R] // nil unless the log began in format 2
 
-	hasWarned bool // see warnIfAltered
+	lacksDigest bool // see fingerprints
 }
 
 // memory holds the stored answers. An answer is immutable, because a snapshot that refers to it may
@@ -136,12 +140,16 @@ type memory[R any] struct {
 	// resultBytes is the size of all remembered results.
 	resultBytes int
 	floors      floors
+
+	// These are not replicated.
+	history      *history // nil without TrackClients
+	fingerprints fingerprints
 }
 
 func newMemory[R any]() memory[R] {
 	return memory[R]{
 		kept: list.New(), recentCount: map[string]int{}, keptOf: map[string]*list.Element{},
-		byRequest: newIndex[R](),
+		byRequest: newIndex[R](), fingerprints: fingerprints{},
 	}
 }
 
@@ -166,19 +174,18 @@ var (
 
 // New wraps inner, which the caller must not use afterward. The digest distinguishes two commands
 // with the same ID. It must be the same in all processes, and must not change for existing commands
-// when C gains a field. If it is nil, the ID alone identifies a command, and no result is ever
-// Reused. New fails only if a limit is negative.
+// when C gains a field. If it is nil, the machine compares the JSON of the two commands, unless it
+// has the first only from a snapshot. New fails only if a limit is negative.
 //
-// Snapshots hold results as JSON. So export the fields of R, avoid interfaces, and carry an error
-// as a string or a code. Otherwise, once a node has restored a snapshot, a retry gets Forgotten if
-// JSON cannot rebuild its result, or else what JSON has kept of it. The machine logs a warning at
-// the first such result. It trusts the result's own JSON methods until they fail in a restore.
+// Snapshots hold results as JSON. If that does not bring a result back as it was, a retry gets
+// Forgotten at a node that has restored the snapshot. So export the fields of R, avoid interfaces,
+// and carry an error as a string or a code.
 //
 // The digest runs before each Apply, and for each retry. A result's Size runs when the result is
-// stored or evicted, and its JSON methods for each snapshot and restore. MarshalJSON may run
-// concurrently with Apply, while a snapshot is written. So inner must not modify a map, a slice or
-// the target of a pointer once a result refers to it. The methods Known, Prepare, Skip and Charged
-// of inner are never called.
+// stored or evicted. Size and the JSON methods also run for each snapshot and restore, and may then
+// run concurrently with Apply. So inner must not modify a map, a slice or the target of a pointer
+// once a result refers to it. The methods Known, Prepare, Skip and Charged of inner are never
+// called.
 func New[C any, R comparable](inner Inner[C, R], digest func(C) uint64, limits Limits) (*Machine[C, R], error) {
 	limits.Answers = cmp.Or(limits.Answers, DefaultAnswers)
 	limits.NameBytes = cmp.Or(limits.NameBytes, DefaultNameBytes)
@@ -186,10 +193,11 @@ func New[C any, R comparable](inner Inner[C, R], digest func(C) uint64, limits L
 		limits.AnswersPerClient) < 0 {
 		return nil, fmt.Errorf("session: negative limit in %+v", limits)
 	}
-	if digest == nil {
-		digest = func(C) uint64 { return 0 }
-	}
 	m := &Machine[C, R]{inner: inner, digest: digest, limits: limits, memory: newMemory[R]()}
+	if digest == nil {
+		m.digest = func(C) uint64 { return 0 }
+		m.lacksDigest = true
+	}
 	m.format2, _ = driver.Optional[Format2Inner[C, R]](inner)
 	if m.source = capture.Of(inner); m.source.Empty == nil {
 		m.source.Empty = &capture.EmptyCheck{} // the driver cannot see that this part is empty
@@ -207,10 +215,13 @@ func (m *Machine[C, R]) Apply(index raft.Index, c Command[C]) Result[R] {
 		return past
 	}
 	digest := m.digest(c.Op) // first, because Apply may modify the command's slices or maps
+	if m.lacksDigest {
+		m.fingerprints[index] = fingerprint(c.Op)
+	}
 	result := m.inner.Apply(c.Op)
 	hadForgotten := m.forgotten > 0
 	a := &answer[R]{request{c.Client, c.ID}, index, digest, stored[R]{value: result}}
-	m.warnIfAltered(&a.result.value)
+	m.history.executed(a.request)
 	if c.Seen == 0 {
 		m.startFloors(a, m.limits)
 	}
@@ -219,6 +230,15 @@ func (m *Machine[C, R]) Apply(index raft.Index, c Command[C]) Result[R] {
 		m.old.trim()
 	}
 	return Result[R]{Status: Executed, Result: result}
+}
+
+// CheckBeforeLog is for package driver, which refuses a command if it returns an error. Apply
+// accepts such a command, because a stored log may have one.
+func (m *Machine[C, R]) CheckBeforeLog(c Command[C]) error {
+	if c.Client == "" {
+		return ErrNoClient
+	}
+	return nil
 }
 
 // Known implements driver.Rememberer. It never reports Forgotten, because that status is decided
@@ -237,10 +257,7 @@ func (m *Machine[C, R]) past(c Command[C]) (result Result[R], is bool) {
 	answer := m.byRequest.find(request{c.Client, c.ID})
 	known := answer != nil
 	switch {
-	case known && answer.digest != m.digest(c.Op):
-		if inner, ok := m.inner.(DigestMatcher[C]); ok && inner.HadDigest(c.Op, answer.digest) {
-			return answer.result.forRetry(), true
-		}
+	case known && m.isOtherCommand(answer, c.Op):
 		return Result[R]{Status: Reused}, true
 	case known:
 		return answer.result.forRetry(), true
@@ -332,6 +349,8 @@ func (m *memory[R]) forget(a *answer[R]) {
 	m.resultBytes -= a.result.size()
 	m.forgotten = max(m.forgotten, a.index)
 	m.floors.raise(a.request)
+	m.history.evicted(a.request)
+	delete(m.fingerprints, a.index)
 	m.byRequest.remove(a)
 }
 

@@ -111,14 +111,6 @@ func TestReusedIDGetsNoAnswer(t *testing.T) {
 	l.apply(command("a", 1, 0, "x"), "x#1")
 	l.apply(command("a", 1, 0, "y"), "reused")
 	l.apply(command("a", 1, 0, "x"), "x#1")
-	inner := &recorder{}
-	trusting, err := New(inner, nil, Limits{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	l = &log{t: t, m: trusting, inner: inner}
-	l.apply(command("a", 1, 0, "x"), "x#1")
-	l.apply(command("a", 1, 0, "y"), "x#1") // as documented: without a digest the id alone is trusted
 }
 
 // IDs need not increase: in any order, each request is executed and its duplicates are not.
@@ -273,12 +265,16 @@ func TestRestoreRefuses(t *testing.T) {
 	a := func(id uint64, index raft.Index) *answer[string] {
 		return &answer[string]{request{"a", id}, index, 0, stored[string]{value: "x"}}
 	}
+	snapshotOf := func(forgotten raft.Index, answers ...*answer[string]) string {
+		sessions, _ := encode(forgotten, answers)
+		return string(appendBytes(sessions, nil))
+	}
 	for name, bad := range map[string]string{
 		"nothing": "", "another JSON": "[]", "an empty object": "{}", "a space": good + " ", "half": good[:len(good)/2],
 		"more answers": string(larger.Snapshot()), "a damaged machine": string(damaged.Snapshot()),
-		"a request twice":     string(appendBytes(encode(0, []*answer[string]{a(1, 1), a(1, 2)}), nil)),
-		"an index twice":      string(appendBytes(encode(0, []*answer[string]{a(1, 1), a(2, 1)}), nil)),
-		"forgotten afterward": string(appendBytes(encode(1, []*answer[string]{a(1, 1)}), nil)),
+		"a request twice":     snapshotOf(0, a(1, 1), a(1, 2)),
+		"an index twice":      snapshotOf(0, a(1, 1), a(2, 1)),
+		"forgotten afterward": snapshotOf(1, a(1, 1)),
 	} {
 		if err := l.m.Restore([]byte(bad)); err == nil {
 			t.Errorf("%s: accepted", name)

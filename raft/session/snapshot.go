@@ -27,7 +27,7 @@ import (
 // forgotten, and wraps around if it is negative. Clients and results are stored once and referred
 // to by number, because most commands share a few of each. JSON would take thirty times as long.
 
-// version is the first byte of a snapshot. floors.go and format2.go have the other forms.
+// version is the first byte of a snapshot. floors.go and note.go tell what may precede it.
 const version = 4
 
 // digestBytes is the length of a digest.
@@ -61,7 +61,12 @@ func (m *Machine[C, R]) Capture() func(to []byte) []byte {
 func (m *Machine[C, R]) captureSessions() func() []byte {
 	floors, old := maps.Clone(m.floors), m.old.prefix()
 	forgotten, answers := m.forgotten, m.answers()
-	return func() []byte { return slices.Concat(floors.prefix(), old, encode(forgotten, answers)) }
+	history := m.encodeHistory()
+	return func() []byte {
+		current, altered := encode(forgotten, answers)
+		old := note{altered, history}.addTo(old, m.limits)
+		return slices.Concat(floors.prefix(), old, current)
+	}
 }
 
 // appendWithLength returns head, the length of a state, and the state. The state may be too large
@@ -108,7 +113,6 @@ func (m *Machine[C, R]) restore(from source, restoreInner func(length uint64) er
 		return fmt.Errorf("session: the wrapped machine: %w", err)
 	}
 	m.memory, m.old = restored, old
-	m.warnIfLost()
 	return nil
 }
 
@@ -124,8 +128,12 @@ func (m *Machine[C, R]) readSessions(r *reader) (old *oldTable[R], current memor
 		}
 	}
 	if form == versionFormat2 || form == versionMixed {
-		if old, err = readOldTable[R](r, form, m.limits); err != nil || form == versionFormat2 {
-			return old, newMemory[R](), err
+		if old, err = readOldTable[R](r, form, m.limits); err != nil {
+			return nil, current, err
+		}
+		if form == versionFormat2 {
+			current = newMemory[R]()
+			return old, current, current.restoreHistory(m.history, nil)
 		}
 		r.read = nil
 		form = r.byte()
@@ -133,16 +141,29 @@ func (m *Machine[C, R]) readSessions(r *reader) (old *oldTable[R], current memor
 	if form != version {
 		return nil, current, cmp.Or(r.err, fmt.Errorf("unknown version %d, want %d", form, version))
 	}
-	forgotten, answers := decode[R](r)
-	if r.err != nil {
-		return nil, current, r.err
+	old, note, err := old.takeNote()
+	if err != nil {
+		return nil, current, err
 	}
-	if !bytes.Equal(r.read, encode(decode[rawResult](r.again()))) {
-		return nil, current, errForm
-	}
-	current, err = rebuild(forgotten, answers, m.limits)
+	current, err = m.readAnswers(r, note)
 	current.floors = floors
 	return old, current, err
+}
+
+// readAnswers reads what encode has written after the version.
+func (m *Machine[C, R]) readAnswers(r *reader, n note) (restored memory[R], err error) {
+	forgotten, answers := decode[R](r, n.altered)
+	if r.err != nil {
+		return restored, r.err
+	}
+	if again, _ := encode(decode[rawResult](r.again(), nil)); !bytes.Equal(r.read, again) {
+		return restored, errForm
+	}
+	if restored, err = rebuild(forgotten, answers, m.limits); err != nil {
+		return restored, err
+	}
+	err = restored.restoreHistory(m.history, n.history)
+	return restored, err
 }
 
 // rebuild returns the memory that holds the answers of a snapshot.
@@ -194,56 +215,76 @@ func (n *numbering) appendTo(out []byte) []byte {
 // results with the same text.
 type resultNumbering[R comparable] struct {
 	texts numbering
-	known map[stored[R]]uint64 // avoids marshaling the same result twice
+	known map[stored[R]]numberedResult // avoids marshaling the same result twice
+}
+
+type numberedResult struct {
+	number    uint64
+	isAltered bool // see marshal
 }
 
 func newResultNumbering[R comparable]() resultNumbering[R] {
-	return resultNumbering[R]{numbering{numbers: map[string]uint64{}}, map[stored[R]]uint64{}}
+	return resultNumbering[R]{
+		texts: numbering{numbers: map[string]uint64{}}, known: map[stored[R]]numberedResult{},
+	}
 }
 
-func (n *resultNumbering[R]) number(result *stored[R]) uint64 {
+func (n *resultNumbering[R]) number(result *stored[R]) numberedResult {
 	if !isComparable(result.value) {
-		return n.texts.number(result.text())
+		return n.numberAnew(result)
 	}
-	number, isKnown := n.known[*result]
+	numbered, isKnown := n.known[*result]
 	if !isKnown {
-		number = n.texts.number(result.text())
-		n.known[*result] = number
+		numbered = n.numberAnew(result)
+		n.known[*result] = numbered
 	}
-	return number
+	return numbered
 }
 
-// encode serializes everything but the wrapped machine.
-func encode[R comparable](forgotten raft.Index, answers []*answer[R]) []byte {
+func (n *resultNumbering[R]) numberAnew(result *stored[R]) numberedResult {
+	text, isAltered := marshal(result)
+	return numberedResult{n.texts.number(text), isAltered}
+}
+
+// encode serializes the answers. It also returns what becomes note.altered.
+func encode[R comparable](forgotten raft.Index, answers []*answer[R]) ([]byte, map[raft.Index]int) {
 	const perAnswer = 16 // an estimate, in bytes
 	clients := numbering{numbers: map[string]uint64{}}
 	results := newResultNumbering[R]()
 	out := make([]byte, 0, len(answers)*perAnswer)
+	altered := map[raft.Index]int{}
 	last := forgotten
 	for _, a := range answers {
+		result := results.number(&a.result)
+		if result.isAltered {
+			altered[a.index] = a.result.size()
+		}
 		out = binary.AppendUvarint(out, clients.number(a.client))
 		out = binary.AppendUvarint(out, a.id)
 		out = binary.AppendUvarint(out, uint64(a.index-last))
 		out = binary.LittleEndian.AppendUint64(out, a.digest)
-		out = binary.AppendUvarint(out, results.number(&a.result))
+		out = binary.AppendUvarint(out, result.number)
 		last = a.index
 	}
 	head := binary.AppendUvarint([]byte{version}, uint64(forgotten))
 	head = results.texts.appendTo(clients.appendTo(head))
-	return append(binary.AppendUvarint(head, uint64(len(answers))), out...)
+	return append(binary.AppendUvarint(head, uint64(len(answers))), out...), altered
 }
 
 func appendBytes(to, b []byte) []byte { return append(binary.AppendUvarint(to, uint64(len(b))), b...) }
 
 // decode reads what encode has written after the version. It accepts non-canonical input, which
-// readSessions detects by encoding the result again and comparing.
-func decode[R comparable](r *reader) (forgotten raft.Index, answers []*answer[R]) {
+// readAnswers detects by encoding the result again and comparing.
+func decode[R comparable](
+	r *reader, altered map[raft.Index]int,
+) (forgotten raft.Index, answers []*answer[R]) {
 	forgotten = raft.Index(r.number())
 	var clients []string
 	for range r.items {
 		clients = append(clients, string(r.bytes(r.number())))
 	}
-	results := decodeResults[R](r)
+	texts := readTexts(r)
+	results := decodeResults[R](r, texts)
 	last := forgotten
 	for range r.items {
 		client, id := r.number(), r.number()
@@ -253,7 +294,11 @@ func decode[R comparable](r *reader) (forgotten raft.Index, answers []*answer[R]
 			r.fail(errMalformed)
 			break
 		}
-		answers = append(answers, &answer[R]{request{clients[client], id}, last, digest, results[result]})
+		a := &answer[R]{request{clients[client], id}, last, digest, results[result]}
+		if size, isAltered := altered[last]; isAltered {
+			a.result = stored[R]{lost: &lostResult{text: texts[result], size: size, isNoted: true}}
+		}
+		answers = append(answers, a)
 	}
 	return forgotten, answers
 }

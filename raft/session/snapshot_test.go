@@ -2,7 +2,6 @@ package session
 
 import (
 	"io"
-	"math"
 	"strings"
 	"testing"
 
@@ -142,10 +141,6 @@ func TestFailedSnapshotIsReported(t *testing.T) {
 	}
 	if !panics(broken.Snapshot) {
 		t.Error("a snapshot succeeds without the wrapped machine's part")
-	}
-	m, _ := New(constant[float64]{result: math.Inf(1)}, nil, Limits{})
-	if m.Apply(1, Command[int]{}); !panics(m.Snapshot) {
-		t.Error("a snapshot succeeds with a result that JSON cannot represent")
 	}
 }
 
