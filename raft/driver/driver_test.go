@@ -1,6 +1,7 @@
 package driver_test
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -266,7 +267,8 @@ func newCluster(t *testing.T, s driver.Storage, ids ...raft.NodeID) cluster {
 	}
 	for i, id := range ids {
 		d, err := driver.Start(driver.Options[int, int]{
-			Settings: raft.Settings{ID: id, Members: ids, Seed: uint64(i), SnapshotEntries: 50}, Machine: &counter{}, Storage: s,
+			Settings: raft.Settings{ID: id, Members: ids, Seed: uint64(i), SnapshotEntries: 50},
+			Machine:  &counter{}, Storage: cmp.Or[driver.Storage](s, &driver.MemoryStorage{}),
 			Send: send, Log: quiet,
 		})
 		if err != nil {

@@ -68,8 +68,10 @@ func Example_cluster() {
 	}
 	for _, id := range ids {
 		settings := raft.Settings{ID: id, Members: ids, Seed: rand.Uint64()}
-		options := driver.Options[int, int]{Settings: settings, Machine: &account{}, Send: send}
-		node, err := driver.Start(options)
+		node, err := driver.Start(driver.Options[int, int]{
+			Settings: settings, Machine: &account{}, Send: send,
+			Storage: &driver.MemoryStorage{}, // a real cluster uses wal.Open
+		})
 		if err != nil {
 			fmt.Println(err)
 			return

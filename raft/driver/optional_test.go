@@ -142,6 +142,9 @@ func startMachine[C, R any](
 ) *driver.Driver[C, R] {
 	t.Helper()
 	o.Machine = m
+	if o.Storage == nil {
+		o.Storage = &driver.MemoryStorage{}
+	}
 	if o.Log == nil {
 		o.Log = quiet
 	}

@@ -62,7 +62,10 @@ func newStallingCluster(t *testing.T, settings raft.Settings) *stallingCluster {
 	settings.Members, settings.MinElectionTimeout = []raft.NodeID{"a", "b", "c"}, electionTimeout
 	for i, id := range settings.Members {
 		settings.ID, settings.Seed, c.machines[id] = id, uint64(i), &stalling{}
-		d, err := driver.New(options{Settings: settings, Machine: c.machines[id], Send: send, Log: quiet})
+		d, err := driver.New(options{
+			Settings: settings, Machine: c.machines[id], Storage: &driver.MemoryStorage{},
+			Send: send, Log: quiet,
+		})
 		if err != nil {
 			t.Fatal(err)
 		}

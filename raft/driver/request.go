@@ -139,7 +139,11 @@ func (d *Driver[C, R]) prepare(ctx context.Context, req *request[C, R], body C) 
 	}
 	if req.change != nil {
 		req.change.Nodes = slices.Clone(req.change.Nodes)
-	} else if req.body, err = d.replica.encode(body); err != nil {
+		err = d.checkStorageFor(*req.change)
+	} else {
+		req.body, err = d.replica.encode(body)
+	}
+	if err != nil {
 		return err
 	}
 	req.unchecked = !d.Codec.isZero() // the default Encode checks its own result

@@ -23,7 +23,8 @@ func TestResultBelongsToItsCommandWhateverTheSeed(t *testing.T) {
 				Settings: raft.Settings{
 					ID: "b", Members: []raft.NodeID{"a", "b", "c"}, Start: raft.FirstStart, Seed: 1,
 				},
-				Machine: &account{}, Log: slog.New(slog.DiscardHandler),
+				Machine: &account{}, Storage: &driver.MemoryStorage{},
+				Log: slog.New(slog.DiscardHandler),
 				Send: func(messages []raft.Message) {
 					for _, m := range messages {
 						if request, ok := m.Body.(raft.ProposeRequest); ok {

@@ -60,7 +60,8 @@ type Spooler interface {
 	Spool(at raft.Snapshot) (raft.Spool, error)
 }
 
-// MemoryStorage is for nodes that do not outlive their process. The zero value is ready to use.
+// MemoryStorage is for tests, and for clusters whose data need not outlive a restart. The zero
+// value is ready to use.
 type MemoryStorage struct{ saved raft.Saved }
 
 // Load implements Storage.

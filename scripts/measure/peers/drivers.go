@@ -31,7 +31,7 @@ func startDrivers() (library, error) {
 				ID: id, Members: members, Seed: uint64(i), MinElectionTimeout: electionTimeout,
 			},
 			Machine: &counter{}, Codec: driver.Codec[[]byte]{Encode: same, Decode: same},
-			Send: c.send, Log: slog.New(slog.DiscardHandler),
+			Storage: &driver.MemoryStorage{}, Send: c.send, Log: slog.New(slog.DiscardHandler),
 		})
 		if err != nil {
 			return nil, err
