@@ -169,7 +169,7 @@ func countInService() error {
 // together with one of their three replicas.
 func TestServices(t *testing.T) {
 	t.Parallel()
-	c := serveThree(t, t.TempDir(), "--bin", self, "--", beCounter)
+	c := serveThree(t, t.TempDir(), "--bin", self, "--restart", "--", beCounter)
 	_, first, pid := c.next()
 	_, second, _ := c.next()
 	_, third, _ := c.next()

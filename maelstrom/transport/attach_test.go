@@ -96,7 +96,7 @@ func TestAttach(t *testing.T) {
 
 // Only a request that was not sent gets a definite error.
 func TestAttachUnderFaults(t *testing.T) {
-	inCluster(t, 3, func(c *config) { c.restart = true }, func(c *testCluster) {
+	inCluster(t, 3, func(c *config) { c.onExit = restartProgram }, func(c *testCluster) {
 		nodes := c.attach()
 		answer := nodes.ask("c", `{"type":"crash","msg_id":1}`)
 		if !strings.Contains(answer, `"code":13`) {

@@ -294,7 +294,10 @@ func TestJoinWithDataOfAnotherCluster(t *testing.T) {
 
 		c.end("n4")
 		n4 := c.start(joining) // no address answers yet
-		c.awaitLog(n4, "--join has no effect yet")
+		c.expectNoService("n4")
+		if got := n4.readiness(); !strings.Contains(got, "leave out --join") {
+			c.Errorf("readyz: %s", got)
+		}
 		c.start(launch{name: "n1", disk: disks["n1"]})
 		c.expectExit(n4, "n4 has the data of another cluster")
 	})

@@ -228,7 +228,7 @@ func (s *scrapedCluster) launch(l launch) {
 			c.services = newServices(*c)
 			c.own, c.identity, c.lineage, c.joining = nil, nil, nil, nil
 			c.bootstrap, c.awaitsLog = false, false
-			c.program, c.node, c.restart = "toy", h.program, true
+			c.program, c.node, c.onExit = "toy", h.program, restartProgram
 		}
 	}
 	s.start(l)

@@ -84,7 +84,7 @@ func (r *Remote) observation() *health.Observation {
 		IsProgram: s.Program != "", Addresses: s.Addresses, Identities: s.Identities,
 		Hears: map[string]bool{}, LinkErrors: map[string]string{}, Waiting: s.Waiting,
 		ServicesError: s.ServicesError, ReloadError: s.ReloadError, RestartError: s.RestartError,
-		Fork: s.Fork, Process: s.Process, PeerProcesses: map[string]string{},
+		Fork: s.Fork, Process: s.Process, PeerProcesses: map[string]string{}, DownError: s.DownError,
 	}
 	for peer, link := range s.Links {
 		o.Hears[peer], o.LinkErrors[peer] = link.Receives, link.Error

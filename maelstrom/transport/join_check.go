@@ -32,30 +32,51 @@ const (
 	unknownCluster kinship = iota
 	ownCluster
 	otherCluster
+	thisNode // under another address, such as that of a load balancer
 )
 
-// checkJoin stops the node if --join names another cluster than its own. A node that is a cluster
-// by itself would acknowledge writes at once, so it asks before it returns, and then until it has
-// an answer. Any other node asks once, in the background. The result waits for that to end.
+// checkJoin stops the node if --join names another cluster than its own. A sole voter would
+// acknowledge writes at once, so it asks before it returns, and then until it has an answer. Any
+// other node asks once, in the background. The result waits for that to end.
 func (m *member) checkJoin(ctx context.Context) (wait func()) {
 	j := m.joining
 	if j == nil || j.applies || len(j.through) == 0 {
 		return func() {}
 	}
 	var background sync.WaitGroup
-	if !m.mesh.IsOnlyMember() {
+	switch {
+	case !m.isSoleVoter():
 		background.Go(func() { m.judgeJoin(ctx) })
-	} else if !m.judgeJoin(ctx) {
-		m.log.Warn("--join has no effect yet: this node has the data of a cluster of one, "+
-			"and serves that until an address answers", "join", strings.Join(j.through, ","))
-		background.Go(func() {
-			for isDecided := false; !isDecided && ctx.Err() == nil; {
-				sockets.Sleep(ctx, joinCheckTimeout)
-				isDecided = !m.mesh.IsOnlyMember() || m.judgeJoin(ctx)
-			}
-		})
+	case m.judgeJoin(ctx):
+	case m.mesh.IsRestored() || m.mesh.HasHadPeers():
+		// Its --join is meant for its own cluster, in which no other node may be left to answer.
+		background.Go(func() { m.awaitJoinAnswer(ctx) })
+	case ctx.Err() == nil:
+		m.holdDown(fmt.Errorf("it has the data of a cluster of one node, and no address of --join %s "+
+			"has confirmed that it belongs to that cluster. To join another cluster, start %s with "+
+			"an empty directory. To serve this data, leave out --join", strings.Join(j.flag, ","), m.name))
+		m.awaitJoinAnswer(ctx)
+		m.whyDown.Store(nil)
 	}
 	return background.Wait
+}
+
+// isSoleVoter reports whether the node can commit a write without any other.
+func (m *member) isSoleVoter() bool {
+	isLearner := func(member backend.Member) bool { return !member.Votes() }
+	voters := slices.DeleteFunc(m.mesh.Members(), isLearner)
+	return len(voters) == 1 && voters[0].Name == m.name
+}
+
+// awaitJoinAnswer repeats judgeJoin until it is conclusive, the node has a conflict or another
+// voter, or the context ends.
+func (m *member) awaitJoinAnswer(ctx context.Context) {
+	for ctx.Err() == nil && m.mesh.Conflict() == nil {
+		sockets.Sleep(ctx, joinCheckTimeout)
+		if !m.isSoleVoter() || m.judgeJoin(ctx) {
+			return
+		}
+	}
 }
 
 // judgeJoin asks the addresses of --join, and reports whether their answers were conclusive.
@@ -75,7 +96,8 @@ func (m *member) judgeJoin(ctx context.Context) bool {
 	requests.Wait()
 	other := slices.Index(answers, otherCluster)
 	if other < 0 {
-		return slices.Contains(answers, ownCluster)
+		// The node's own answer says nothing about the other addresses.
+		return slices.Contains(answers, ownCluster) || !slices.Contains(answers, unknownCluster)
 	}
 	// One address may by now belong to another cluster, and must not stop a member of this one.
 	mayBeStale := slices.Contains(answers, unknownCluster) && !m.mesh.IsOnlyMember()
@@ -95,7 +117,11 @@ func (m *member) kinshipOf(ctx context.Context, address string) kinship {
 	s, err := m.statusAt(ctx, address)
 	isShared := func(identity string) bool { return slices.Contains(s.Identities, identity) }
 	switch {
-	case err != nil || !s.Up:
+	case err != nil:
+		return unknownCluster
+	case s.Process == m.mesh.Process() && m.isSoleVoter():
+		return thisNode
+	case !s.Up:
 		return unknownCluster
 	case s.Fork != m.mesh.Fork() && (s.Waiting != "" || m.mesh.Waiting() != ""):
 		return unknownCluster // the fork of an unfinished move is not final

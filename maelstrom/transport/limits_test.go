@@ -143,7 +143,7 @@ func TestLastingFailuresAreLoggedAFewTimes(t *testing.T) {
 			}
 		}, "link up", 0},
 		"a program that exits after each start": {func(c *config) {
-			c.restart = true
+			c.onExit = restartProgram
 			c.node = func(ctx context.Context, in io.Reader, out, log io.Writer) error {
 				ctx, cancel := context.WithTimeout(ctx, restartDelay/10)
 				defer cancel()

@@ -79,8 +79,13 @@ func (n *lineNode) run(ctx context.Context, node Node, nodes []string, up func()
 				up()
 			}
 		})
-		if ctx.Err() != nil || !started || !n.member.restart {
+		if ctx.Err() != nil || !started || n.member.onExit == endMember {
 			return fmt.Errorf("the node has ended: %w", err)
+		}
+		if n.member.onExit == stayDown {
+			n.member.holdDown(fmt.Errorf("it has ended (%w), and stays down: %w", err, errNoDataDirectory))
+			<-ctx.Done()
+			return ctx.Err()
 		}
 		if time.Since(began) > restartDelay { // it does not exit at each start
 			exits.End("")

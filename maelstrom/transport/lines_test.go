@@ -17,7 +17,7 @@ import (
 
 // A node that has exited is restarted. Requests in between get a definite error.
 func TestNodeRestarts(t *testing.T) {
-	inCluster(t, 1, func(c *config) { c.restart = true }, func(c *testCluster) {
+	inCluster(t, 1, func(c *config) { c.onExit = restartProgram }, func(c *testCluster) {
 		c.ask("n1", `{"type":"crash"}`, 504, `"code":0`)
 		time.Sleep(restartDelay)
 		c.ask("n1", `{"type":"echo"}`, 200, `"by":"n1"`)
@@ -27,6 +27,47 @@ func TestNodeRestarts(t *testing.T) {
 		time.Sleep(restartDelay + time.Millisecond)
 		c.ask("n1", `{"type":"echo"}`, 200, `"by":"n1"`)
 		time.Sleep(backend.ChangeTimeoutFactor * time.Second)
+	})
+}
+
+func TestOnlyAProgramWithADirectoryIsRestartedByDefault(t *testing.T) {
+	t.Parallel()
+	yes, no := true, false
+	for i, c := range []struct {
+		options Options
+		want    exitPolicy
+	}{
+		{Options{}, restartProgram},
+		{Options{Restart: &no}, endMember},
+		{Options{Bin: "node"}, stayDown},
+		{Options{Bin: "node", Restart: &yes}, restartProgram},
+		{Options{Bin: "node", Restart: &no}, endMember},
+		{Options{Bin: "node", DataFlag: "--dir"}, restartProgram},
+		{Options{Bin: "node", DataFlag: "--dir", Restart: &no}, endMember},
+	} {
+		if got := c.options.exitPolicy(); got != c.want {
+			t.Errorf("row %d: got %d, want %d", i, got, c.want)
+		}
+	}
+}
+
+// The process stays alive, so that no supervisor restarts the program either.
+func TestProgramThatStaysDownSaysWhy(t *testing.T) {
+	inCluster(t, 1, func(c *config) { c.onExit = stayDown }, func(c *testCluster) {
+		c.ask("n1", `{"type":"crash"}`, 504, `"code":0`)
+		time.Sleep(backend.ChangeTimeoutFactor * time.Second)
+		c.ask("n1", `{"type":"echo"}`, 503, `"code":11`)
+		if status, text := c.get("n1/livez"); status != 200 {
+			c.Errorf("/livez: %s", text)
+		}
+		if status, text := c.get("n1/readyz"); status != 503 || !strings.Contains(text, "--restart") {
+			c.Errorf("/readyz: %d, %s", status, text)
+		}
+		var table strings.Builder
+		_, _ = WriteHealth(c.Context(), &table, io.Discard, c.remotes(), false)
+		if !strings.Contains(table.String(), "--data-flag") {
+			c.Errorf("status says:\n%s", &table)
+		}
 	})
 }
 
@@ -57,7 +98,7 @@ func TestLoadLeavesRoom(t *testing.T) {
 func runAlone(t *testing.T, node Node) error {
 	t.Helper()
 	m := newLoneMember(func(c *config) {
-		c.node, c.restart, c.initTimeout = node, true, initTimeout
+		c.node, c.onExit, c.initTimeout = node, restartProgram, initTimeout
 	})
 	return m.serve(t.Context(), newFakeNetwork().listen("n1"), func() { t.Error("it is up") })
 }

@@ -99,9 +99,9 @@ func (o Options) peersOn(manyAddresses bool) (peers []string) {
 	return peers
 }
 
-// keepRunning runs the process of a node, and restarts it when it exits. A node that has never
-// taken requests is not restarted, since it would fail again. It sets failure whenever the process
-// exits with an error.
+// keepRunning runs the process of a node, and restarts it when it exits, if the options allow that.
+// A node that has never taken requests is not restarted, since it would fail again. It sets failure
+// whenever the process exits with an error.
 func (o Options) keepRunning(
 	ctx context.Context, peers string, out *firstLine, failure *error,
 ) error {
@@ -122,12 +122,16 @@ func (o Options) keepRunning(
 		case !out.seen:
 			return fmt.Errorf("%s has ended (%w). The end of %s:\n%s",
 				o.ID, err, log.path, bytes.TrimSpace(log.tail))
-		case !o.Restart:
+		case o.exitPolicy() == endMember:
 			fmt.Fprintf(out, "%s has ended (%v), and stays down%s\n", o.ID, err, why)
 			return nil
 		}
 		if err := o.checkChild(); err != nil {
 			fmt.Fprintln(out, err)
+			return nil
+		}
+		if cause := o.checkRestart(); cause != nil {
+			fmt.Fprintf(out, "%s has ended (%v), and stays down: %v%s\n", o.ID, err, cause, why)
 			return nil
 		}
 		fmt.Fprintf(out, "%s has ended (%v), and is restarted%s\n", o.ID, err, why)
@@ -220,8 +224,8 @@ func (o Options) childArgs(peers string) []string {
 	if o.DataFlag != "" {
 		args = append(args, "--data-flag="+o.DataFlag)
 	}
-	if !o.Restart {
-		args = append(args, "--no-restart")
+	if o.Restart != nil {
+		args = append(args, "--restart="+strconv.FormatBool(*o.Restart))
 	}
 	if o.ExitOnFailure {
 		args = append(args, "--exit-on-failure")

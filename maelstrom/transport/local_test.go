@@ -22,12 +22,24 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// With --no-restart, the other nodes go on when one has exited.
+// The other nodes go on when one stays down. These nodes make no directory.
 func TestLocalClusterOutlivesOneNode(t *testing.T) {
 	t.Parallel()
+	for want, o := range map[string]Options{
+		"stays down":       {Restart: new(bool)},
+		"pass --restart":   {Bin: "program"},
+		"has been deleted": {},
+	} {
+		t.Run(want, func(t *testing.T) { killLocalNodes(t, o, want) })
+	}
+}
+
+// killLocalNodes kills the nodes of a local cluster, and expects a text in the line about each.
+func killLocalNodes(t *testing.T, o Options, want string) {
 	out, in := io.Pipe()
 	ended := make(chan error, 1)
-	go func() { ended <- Options{Local: 3, Port: 4000, DataDir: t.TempDir()}.serveLocal(t.Context(), in) }()
+	o.Local, o.Port, o.DataDir = 3, 4000, t.TempDir()
+	go func() { ended <- o.serveLocal(t.Context(), in) }()
 	lines := bufio.NewScanner(out)
 	pids := map[string]int{}
 	for range 3 {
@@ -43,7 +55,8 @@ func TestLocalClusterOutlivesOneNode(t *testing.T) {
 		if p, err := os.FindProcess(pids[name]); err != nil || p.Kill() != nil {
 			t.Fatalf("%s is gone: %v", name, err)
 		}
-		if lines.Scan(); !strings.HasPrefix(lines.Text(), name+" has ended") {
+		lines.Scan()
+		if !strings.HasPrefix(lines.Text(), name+" has ended") || !strings.Contains(lines.Text(), want) {
 			t.Fatalf("%s was killed: %s", name, lines.Text())
 		}
 	}
@@ -96,6 +109,7 @@ func TestLocalPassesEveryFlagOn(t *testing.T) {
 	}
 	values := map[reflect.Kind]any{
 		reflect.Bool: true, reflect.Int: 7, reflect.String: ":9100", reflect.Slice: []string{"x"},
+		reflect.Pointer: new(bool),
 	}
 	const peers = "n1=127.0.0.1:4000"
 	for _, f := range reflect.VisibleFields(reflect.TypeFor[Options]()) {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
 	"net"
 	"slices"
@@ -45,8 +46,8 @@ type config struct {
 	cannotJoin bool     // own provides the services of a program; see backend.Advice
 	// or a program, which reads and writes lines.
 	node        Node
-	program     string        // the name of the program of --bin
-	restart     bool          // restart the node when it exits
+	program     string // the name of the program of --bin
+	onExit      exitPolicy
 	initTimeout time.Duration // for its reply to init; 0 is unlimited
 	services    *services
 
@@ -56,6 +57,7 @@ type config struct {
 	credentials    *sockets.Credentials // nil without TLS
 	dial           sockets.Dialer
 	log            *slog.Logger
+	out            io.Writer            // the terminal, also under --local; may be nil
 	registry       *prometheus.Registry // nil for a new one
 	limits         *limits.Counter      // nil for a new one
 
@@ -79,6 +81,7 @@ type member struct {
 	restartCheck *monitor.Check      // of the certificate files; nil without TLS
 
 	running  atomic.Pointer[backend.Backend] // the in-process node, while it is up
+	whyDown  atomic.Pointer[error]           // see holdDown
 	starts   atomic.Int64
 	stopping atomic.Bool
 	allStop  atomic.Bool // the peers stop too, so a drain would wait for them in vain
@@ -234,8 +237,8 @@ func (m *member) runInProcess(ctx context.Context, cluster backend.Cluster, up f
 	ctx, cancel := context.WithCancel(ctx)
 	defer m.checkJoin(ctx)()
 	defer cancel()
-	if err := m.mesh.Conflict(); err != nil {
-		return err
+	if err := m.mesh.Conflict(); err != nil || ctx.Err() != nil {
+		return err // checkJoin may not have had its answer
 	}
 	m.running.Store(&node) // from now on it receives messages
 	defer m.running.Store(nil)
@@ -252,6 +255,27 @@ func (m *member) runInProcess(ctx context.Context, cluster backend.Cluster, up f
 		stopMaintenance()
 		return m.mesh.Conflict()
 	}
+}
+
+// holdDown reports why the node does not run although its process does. The probes and the status
+// repeat that until whyDown is cleared.
+func (m *member) holdDown(cause error) {
+	m.whyDown.Store(&cause)
+	m.log.Error("the node does not serve", "reason", cause)
+	if m.out != nil {
+		fmt.Fprintf(m.out, "%s does not serve: %v\n", m.name, cause)
+	}
+}
+
+// downError returns the node's conflict, or the cause of holdDown, or nil.
+func (m *member) downError() error {
+	if err := m.mesh.Conflict(); err != nil {
+		return err
+	}
+	if cause := m.whyDown.Load(); cause != nil {
+		return *cause
+	}
+	return nil
 }
 
 // backend returns the node, or nil while it is down or knows of a conflict.

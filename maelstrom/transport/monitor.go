@@ -78,7 +78,7 @@ func (m *member) checkMetrics(ctx context.Context) prometheus.Gatherer {
 func (m *member) probes() monitor.Probes {
 	p := monitor.Probes{
 		Name: m.name, IsUp: func() bool { return m.backend() != nil }, IsStopping: m.stopping.Load,
-		Conflict: m.mesh.Conflict, Certificate: m.checkCertificate, IsJoining: m.isJoining,
+		Conflict: m.downError, Certificate: m.checkCertificate, IsJoining: m.isJoining,
 	}
 	if m.own != nil {
 		p.Call, p.TakeUnserved = m.endpoint.Call, m.endpoint.TakeUnserved

@@ -43,8 +43,8 @@ type Options struct {
 	DataDir string `help:"Directory with a subdirectory for each node's data, such as maelraft-data/n1. A path with {node}, which stands for the node's name, is that node's directory itself. With --local, each node's log is beside its directory, as in maelraft-data/n1.log." default:"maelraft-data" placeholder:"DIR"`
 	// DataFlag is how a program is told its directory.
 	DataFlag string `help:"Flag by which the program of --bin is given its data directory, as in --data-flag=--data-dir." placeholder:"FLAG"`
-	// Restart restarts a node that has exited.
-	Restart bool `help:"Restart a node that has exited. Use --no-restart for a program that keeps its votes and log in memory, as Maelstrom's Raft demos do." default:"true" negatable:""`
+	// Restart restarts a node that has exited. If it is nil, only one with a data directory is.
+	Restart *bool `help:"Restart a program of --bin, or a node of --local, that has exited. On by default, except for a program without --data-flag, which would return without its data. With --no-restart, a node ends with its program." negatable:""`
 	// ExitOnFailure ends Serve with an error when the node has failed.
 	ExitOnFailure bool `help:"Exit with code 255 when the node has failed, as after a failed write to its disk, so that systemd or Docker restarts it. Default: stay up, and fail /livez."`
 	// ClientTimeout is how long clients wait, in milliseconds.

@@ -41,6 +41,8 @@ type Status struct {
 	Process string `json:"process,omitempty"`
 	// Waiting says why a node has not found its cluster yet, or has not finished its move.
 	Waiting string `json:"waiting,omitempty"`
+	// DownError says why the node does not run although its process does.
+	DownError string `json:"down_error,omitempty"`
 	// ReloadError says why the node does not use the certificates in its files.
 	ReloadError string `json:"reload_error,omitempty"`
 	// RestartError says why the node may not return from a restart with those files, and is empty
@@ -149,6 +151,9 @@ func (m *member) serveStatus(w http.ResponseWriter, r *http.Request) {
 	s.ServicesError, s.RestartError = m.services.whyUnavailable(), m.restartError()
 	if err := m.credentials.ReloadError(); err != nil {
 		s.ReloadError = err.Error()
+	}
+	if cause := m.whyDown.Load(); cause != nil {
+		s.DownError = (*cause).Error()
 	}
 	s.Fork, s.Process, s.Waiting = m.mesh.Fork(), m.mesh.Process(), m.mesh.Waiting()
 	for peer, link := range m.mesh.Status() {

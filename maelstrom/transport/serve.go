@@ -112,6 +112,7 @@ func Serve(ctx context.Context, o Options, own Own, out io.Writer) error {
 		log:         log,
 		limits:      limits.New(log), // which the services share
 		supervision: supervision{reload: o.Reload, exitOnFailure: o.ExitOnFailure},
+		out:         stdout,
 	}
 	if err := o.configureNode(&cfg); err != nil {
 		return err
@@ -124,7 +125,8 @@ func Serve(ctx context.Context, o Options, own Own, out io.Writer) error {
 		cfg.own, cfg.identity, cfg.lineage, cfg.bootstrap = nil, nil, nil, false
 		cfg.awaitsLog = false
 		cfg.program, cfg.node = filepath.Base(o.Bin), Program(o.Bin, o.programArgs())
-		cfg.restart, cfg.initTimeout = o.Restart, initTimeout
+		cfg.initTimeout = initTimeout
+		cfg.onExit = o.exitPolicy()
 	}
 	return newMember(cfg).serve(ctx, l, func() {
 		url := cfg.credentials.Scheme() + addresses[o.ID]

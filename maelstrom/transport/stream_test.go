@@ -256,7 +256,7 @@ func TestPagesHaveNoStreams(t *testing.T) {
 
 // Remote.Ask takes any JSON object, from many goroutines, and says when the outcome is unknown.
 func TestAsk(t *testing.T) {
-	inCluster(t, 1, func(c *config) { c.restart = true }, func(c *testCluster) {
+	inCluster(t, 1, func(c *config) { c.onExit = restartProgram }, func(c *testCluster) {
 		remote := c.remotes()[0]
 		ask := func(body, want string) {
 			t.Helper()

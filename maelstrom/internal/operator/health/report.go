@@ -281,13 +281,22 @@ func (s *survey) judgeNonMember(o *Observation, allFound bool) Node {
 	return n
 }
 
+// whyDown returns the problem of a node that is not up.
+func (o *Observation) whyDown() string {
+	switch {
+	case o.DownError != "":
+		return "does not serve: " + o.DownError
+	case o.Waiting != "":
+		return "waits to start (" + o.Waiting + ")"
+	}
+	return "is not running yet"
+}
+
 // ownProblems lists what keeps a node that has responded from serving.
 func (o *Observation) ownProblems() []string {
 	switch {
-	case !o.Up && o.Waiting != "":
-		return []string{"waits to start (" + o.Waiting + ")"}
 	case !o.Up:
-		return []string{"is not running yet"}
+		return []string{o.whyDown()}
 	case o.Waiting != "":
 		return []string{"has moved, and waits " + o.Waiting}
 	case o.ServicesError != "":

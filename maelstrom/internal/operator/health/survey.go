@@ -34,6 +34,8 @@ type Observation struct {
 	Identities []string          // the random identities of the node and its peers
 	// Waiting says why a node has not found its cluster yet, or has not finished its move.
 	Waiting string
+	// DownError says why the node does not run although its process does.
+	DownError string
 
 	ServicesError string            // why the services of a program are unavailable
 	Fork          string            // tells a cluster from its copies

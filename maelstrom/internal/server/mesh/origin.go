@@ -34,12 +34,15 @@ func originOf(id string) string {
 	return origin
 }
 
+// IsRestored reports whether the node's directory was made from a backup.
+func (m *Mesh) IsRestored() bool { return originOf(m.cfg.Identity.ID) != "" }
+
 // isNewlyRestored reports whether the node was restored, and has yet to meet the other voters.
 func (m *Mesh) isNewlyRestored() bool {
 	isUnknown := func(voter string) bool {
 		return voter != m.cfg.Name && m.cfg.Identity.PeerID(voter) == ""
 	}
-	return originOf(m.cfg.Identity.ID) != "" && slices.ContainsFunc(m.cfg.InitialVoters, isUnknown)
+	return m.IsRestored() && slices.ContainsFunc(m.cfg.InitialVoters, isUnknown)
 }
 
 // findRestoredCluster is findCluster for a newly restored node, whose data names the voters. The

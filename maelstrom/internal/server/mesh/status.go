@@ -51,6 +51,11 @@ func (m *Mesh) Identities() []string {
 	return slices.Sorted(maps.Values(m.cfg.Identity.all(m.id)))
 }
 
+// HasHadPeers reports whether the node's directory records any other node.
+func (m *Mesh) HasHadPeers() bool {
+	return len(m.Identities()) > 1 || len(m.cfg.Lineage.current().Peers) > 0
+}
+
 // Process returns a random text that tells this process from others that use the node's name.
 func (m *Mesh) Process() string { return m.process }
 
