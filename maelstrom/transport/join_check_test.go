@@ -25,7 +25,9 @@ func TestSoleVoterServesIfJoinNamesOnlyItself(t *testing.T) {
 		t.Run(join, func(t *testing.T) {
 			inRaftCluster(t, "n1", nil, func(c *raftCluster) {
 				disk := c.end("n1")
-				n1 := c.start(launch{name: "n1", join: strings.Fields(join), disk: disk, change: c.withAlias})
+				n1 := c.start(launch{
+					name: "n1", join: strings.Fields(join), disk: disk, change: c.withAlias,
+				})
 				if !serves {
 					c.expectNoService("n1")
 					c.end("n1")

@@ -211,6 +211,15 @@ func runAsChild(ctx context.Context) context.Context {
 	return ctx
 }
 
+// parentOutput returns stdout for a node of a local cluster, and otherwise nil. Its parent shows
+// that, whereas its log goes to a file.
+func (o Options) parentOutput(stdout io.Writer) io.Writer {
+	if !o.Child {
+		return nil
+	}
+	return stdout
+}
+
 // childArgs returns the command line of one node of a local cluster.
 func (o Options) childArgs(peers string) []string {
 	args := []string{

@@ -57,7 +57,7 @@ type config struct {
 	credentials    *sockets.Credentials // nil without TLS
 	dial           sockets.Dialer
 	log            *slog.Logger
-	out            io.Writer            // the terminal, also under --local; may be nil
+	parent         io.Writer            // see Options.parentOutput
 	registry       *prometheus.Registry // nil for a new one
 	limits         *limits.Counter      // nil for a new one
 
@@ -262,8 +262,8 @@ func (m *member) runInProcess(ctx context.Context, cluster backend.Cluster, up f
 func (m *member) holdDown(cause error) {
 	m.whyDown.Store(&cause)
 	m.log.Error("the node does not serve", "reason", cause)
-	if m.out != nil {
-		fmt.Fprintf(m.out, "%s does not serve: %v\n", m.name, cause)
+	if m.parent != nil {
+		fmt.Fprintf(m.parent, "%s does not serve: %v\n", m.name, cause)
 	}
 }
 

@@ -112,7 +112,7 @@ func Serve(ctx context.Context, o Options, own Own, out io.Writer) error {
 		log:         log,
 		limits:      limits.New(log), // which the services share
 		supervision: supervision{reload: o.Reload, exitOnFailure: o.ExitOnFailure},
-		out:         stdout,
+		parent:      o.parentOutput(stdout),
 	}
 	if err := o.configureNode(&cfg); err != nil {
 		return err
