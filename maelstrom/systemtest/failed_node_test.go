@@ -49,6 +49,9 @@ func TestServeFailsAfterItsLogIsLost(t *testing.T) {
 			s.changeLog("n1", func([]byte) []byte { return nil })
 			s.want("n1", `{"type":"write","key":1,"value":2}`, "error")
 			s.wantRemedy(remedy)
+			_ = s.await("n1", func(status transport.Status) bool {
+				return strings.Contains(string(status.Own), `"log_lost":true`)
+			}).Close()
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

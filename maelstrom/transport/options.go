@@ -46,7 +46,7 @@ type Options struct {
 	// Restart restarts a node that has exited. If it is nil, only one with a data directory is.
 	Restart *bool `help:"Restart a program of --bin, or a node of --local, that has exited. On by default, except for a program without --data-flag, which would return without its data. With --no-restart, a node ends with its program." negatable:""`
 	// ExitOnFailure ends Serve with an error when the node has failed.
-	ExitOnFailure bool `help:"Exit with code 255 when the node has failed, as after a failed write to its disk, so that systemd or Docker restarts it. Default: stay up, and fail /livez."`
+	ExitOnFailure bool `help:"Exit with code 255 when the node has failed, as after a failed write to its disk, so that systemd or Docker restarts it. A sole voter whose log was deleted stays up. Default: stay up, and fail /livez."`
 	// ClientTimeout is how long clients wait, in milliseconds.
 	ClientTimeout int `help:"How long clients wait for a reply, in ms or with a unit, as in 5s. The node replies before that, except to a membership change, which may take five times as long. Maelstrom's clients wait as long as the default." default:"1000" placeholder:"MS" unit:"ms"`
 	// Faults lets clients cause faults.

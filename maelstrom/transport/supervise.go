@@ -49,10 +49,20 @@ func (m *member) holder() sockets.Holder {
 // process because of an HTTP probe, but both restart one that exits.
 func (m *member) watchForFailure(ctx context.Context, fail func(error)) {
 	for ; ctx.Err() == nil; sockets.Sleep(ctx, failureInterval) {
-		if err := m.probes().CheckAlive(ctx); err != nil {
+		if err := m.probes().CheckAlive(ctx); err != nil && !m.mayHoldLastCopy(ctx) {
 			fail(err)
 		}
 	}
+}
+
+// mayHoldLastCopy reports whether a sole voter may have lost its log. An exit would close the last
+// copy of that. If the whole directory is gone, the next process would also serve an empty state.
+func (m *member) mayHoldLastCopy(ctx context.Context) bool {
+	if !m.isSoleVoter() {
+		return false
+	}
+	s := m.probes().Status(ctx)
+	return s.LogLost || !s.Failed // in the second case, no status has come in time
 }
 
 // checkCertificate returns an error if clients must reject the node's certificate.

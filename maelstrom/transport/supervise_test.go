@@ -16,6 +16,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/base/sockets"
 )
 
@@ -292,6 +293,33 @@ func TestSignalReloadsAtOnce(t *testing.T) {
 		}
 		c.wantLogged(2, "certificates reloaded")
 	})
+}
+
+func TestSoleVoterDoesNotExitWithTheLastCopyOfItsLog(t *testing.T) {
+	t.Parallel()
+	for _, test := range []struct {
+		voters         string
+		logLost, exits bool
+	}{{"n1", true, false}, {"n1", false, true}, {"n1 n2", true, true}} {
+		synctest.Test(t, func(t *testing.T) {
+			status := fmt.Sprintf(`{"type":"status_ok","failed":true,"log_lost":%v}`, test.logLost)
+			m := newLoneMember(func(c *config) {
+				c.useStub(scripted(status, ""))
+				c.supervision.exitOnFailure = true
+			})
+			var members []backend.Member
+			for name := range strings.FieldsSeq(test.voters) {
+				members = append(members, backend.Member{Name: name, ID: name, Role: backend.RoleVoter})
+			}
+			m.mesh.SetMembers(backend.Position{}, members)
+			ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
+			defer cancel()
+			err := m.serve(ctx, newFakeNetwork().listen("n1"), func() {})
+			if exited := err != nil; exited != test.exits {
+				t.Errorf("%+v: %v", test, err)
+			}
+		})
+	}
 }
 
 func TestExitOnFailure(t *testing.T) {

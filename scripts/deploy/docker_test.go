@@ -2,6 +2,8 @@ package deploy
 
 import (
 	"encoding/json"
+	"errors"
+	"os"
 	"os/exec"
 	"slices"
 	"strings"
@@ -79,7 +81,19 @@ func TestImageServesAndKeepsItsData(t *testing.T) {
 	s.waitForCertificate(host+":"+s.port, s.path("certs", "n1", "node.pem"))
 
 	s.backup(host + ":" + s.port)
-	s.wantExitWithoutDisk(node, s.path("volume"), host+":"+s.port)
+	if !slices.Contains(argv, "--exit-on-failure") {
+		t.Error("Docker would not restart a node that has failed")
+	}
+	// The node stays up without its volume, because Docker would restart it with an empty state.
+	s.Must(rig.Until(func() error { return os.RemoveAll(s.path("volume")) }))
+	s.Must(rig.Until(func() error {
+		out, _ := s.Rig.Run(s.bin, "status", "--tls", "certs", host+":"+s.port)
+		if !strings.Contains(out, "A restart cannot bring the log back") {
+			return errors.New("status says: " + out)
+		}
+		return nil
+	}))
+	node.Kill()
 	s.restore("Restoring under Docker", container)
 	s.start("n1", argv)
 	s.Must(client.Verify(host+":"+s.port, values))

@@ -21,6 +21,7 @@ type Status struct {
 	FailedEntry   uint64 `json:"failed_entry"` // the index of the command; 0 for another cause
 	Hung          string // the call of the service that has not returned
 	Remedy        string // what to do about either
+	LogLost       bool   `json:"log_lost"` // is the cause of the failure
 	Full          bool
 	Disk          *Disk          // nil without a problem
 	Configuration *Configuration // nil if the node reports none

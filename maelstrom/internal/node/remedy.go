@@ -37,7 +37,7 @@ func (n *Node) remedy(cause error) string {
 	case errors.Is(cause, driver.ErrRestore):
 		return "A plain restart fails again. Keep the directory, and use a version of the service " +
 			"that can restore the snapshot"
-	case errors.Is(cause, driver.ErrStorage) && isLogLost(cause):
+	case isLogLost(cause):
 		advice := backend.Advice(n.cfg.CannotJoin || !n.cfg.IsDynamic())
 		return "A restart cannot bring the log back, and ends the process that may hold its last " +
 			"copy (docs/cluster/storage.md). Instead, " + advice
@@ -54,7 +54,8 @@ const hungRemedy = "If the call is not merely slow, restart the node with a corr
 	"the service. SIGQUIT ends the node, and prints where the call is"
 
 func isLogLost(cause error) bool {
-	return errors.Is(cause, wal.ErrDeleted) || errors.Is(cause, fs.ErrNotExist)
+	isGone := errors.Is(cause, wal.ErrDeleted) || errors.Is(cause, fs.ErrNotExist)
+	return isGone && errors.Is(cause, driver.ErrStorage)
 }
 
 // withRemedy adds the remedy to the cause of a failure.

@@ -43,6 +43,8 @@ type status struct {
 	Remedy  string `json:"remedy,omitempty"`
 	// FailedEntry is the index of the command at which the node has failed, if there is one.
 	FailedEntry raft.Index `json:"failed_entry,omitempty"`
+	// LogLost says that the node has failed because its log was deleted or cut.
+	LogLost bool `json:"log_lost,omitempty"`
 	// Disk is absent unless the node's disk has a problem.
 	Disk *backend.Disk `json:"disk,omitempty"`
 	// SnapshotError says why the service's last snapshot has failed.
@@ -93,6 +95,7 @@ func (n *Node) describe(s raft.Status) status {
 		if entry := (*driver.EntryError)(nil); errors.As(err, &entry) {
 			d.FailedEntry = entry.Index
 		}
+		d.LogLost = isLogLost(err)
 	}
 	if d.Failed || d.Full || d.Disk.Suspends() {
 		d.Role = "none"
