@@ -14,7 +14,6 @@ package capture
 import (
 	"bytes"
 	"io"
-	"log/slog"
 	"reflect"
 	"sync/atomic"
 	"time"
@@ -60,8 +59,6 @@ type Source struct {
 	Stopping <-chan struct{}
 	// Empty decides on captures of zero bytes. If it is nil, they are valid.
 	Empty *EmptyCheck
-	// Log gets the warnings of a machine that wraps this one. It may be nil.
-	Log *slog.Logger
 
 	machine  Machine
 	capturer Capturer // nil unless package optional allows it, like streamer
