@@ -5,6 +5,8 @@ import (
 	"encoding/gob"
 	"encoding/json"
 	"reflect"
+
+	"maelraft/internal/capture/memory"
 )
 
 // This file recognizes the output of encoding/json and encoding/gob, which omit unexported fields
@@ -62,7 +64,7 @@ func survives(
 		if unmarshal(data, v.Interface()) != nil {
 			return
 		}
-		if isCollection(t.Kind()) && v.Elem().Len() != length {
+		if memory.IsCollection(t.Kind()) && v.Elem().Len() != length {
 			return
 		}
 		again, err := marshal(v.Interface())
@@ -79,13 +81,4 @@ func gobMarshal(v any) ([]byte, error) {
 	var data bytes.Buffer
 	err := gob.NewEncoder(&data).Encode(v)
 	return data.Bytes(), err
-}
-
-// isBlank reports whether a snapshot holds nothing.
-func isBlank(snapshot []byte) bool {
-	switch string(bytes.TrimSpace(snapshot)) {
-	case "{}", "[]", "null":
-		return true
-	}
-	return len(snapshot) == 0
 }

@@ -8,6 +8,8 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+
+	"maelraft/internal/capture/memory"
 )
 
 // Restore must replace the state, but json.Unmarshal and gob keep the entries of a map, and any
@@ -95,9 +97,9 @@ func (s *Source) Replace(restore func() error) error {
 	given := *s.restoring.given
 	s.loss.isLarge = given.size() > maxProbeBytes
 	if given.size() > 0 {
-		s.loss.noteFilled(readContents(s.machine))
+		s.loss.noteFilled(memory.ReadContents(s.machine))
 	}
-	if !hadData || holdsResource(s.machine) {
+	if !hadData || memory.HoldsResource(s.machine) {
 		return nil
 	}
 	if alive := s.alive.Load(); alive != nil {
@@ -113,9 +115,10 @@ func (s *Source) Replace(restore func() error) error {
 // hasData reports whether the machine has anything that Restore could keep. Of its initial
 // contents, only the entries of a map count, because the rest are settings.
 func (s *Source) hasData() bool {
-	now := readContents(s.machine)
-	isMap := func(s summary) bool { return s.kind == reflect.Map }
-	return !maps.Equal(now, s.loss.initial) || slices.ContainsFunc(slices.Collect(maps.Values(now)), isMap)
+	now := memory.ReadContents(s.machine)
+	isMap := func(s memory.Summary) bool { return s.Kind == reflect.Map }
+	hasEntries := slices.ContainsFunc(slices.Collect(maps.Values(now)), isMap)
+	return hasEntries || !maps.Equal(now, s.loss.initial)
 }
 
 func (s *Source) tallyOf(m Machine) (t tally, err error) {
@@ -126,7 +129,7 @@ func (s *Source) tallyOf(m Machine) (t tally, err error) {
 
 // compareWithTwin returns an error if the machine has kept what a twin does not have.
 func (s *Source) compareWithTwin(restore func() error, given, kept tally) error {
-	twin := newTwin(s.machine, s.loss.initial)
+	twin := memory.NewTwin(s.machine, s.loss.initial)
 	if twin == nil {
 		return nil
 	}
@@ -142,10 +145,10 @@ func (s *Source) compareWithTwin(restore func() error, given, kept tally) error 
 	}
 	// A twin that does not reproduce the snapshot may merely lack a setting. The proof is then a
 	// collection that Restore fills, but that has more entries in the running machine.
-	now, wanted := readContents(s.machine), readContents(twin)
+	now, wanted := memory.ReadContents(s.machine), memory.ReadContents(twin)
 	var fields []string
-	for path, has := range now.changedFrom(wanted) {
-		isFuller := has.length > wanted[path].length && wanted[path].length > 0
+	for path, has := range now.ChangedFrom(wanted) {
+		isFuller := has.Length > wanted[path].Length && wanted[path].Length > 0
 		if fresh == given || isFuller {
 			fields = append(fields, path)
 		}

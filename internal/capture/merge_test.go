@@ -54,7 +54,8 @@ func TestRestoreThatKeepsOldStateFails(t *testing.T) {
 		for name, f := range standardFormats {
 			snapshot := withOrders(newShop(name, wholeShop(f)), c.leader).Snapshot()
 			for _, streams := range []bool{false, true} {
-				for want, m := range map[*string]methods{&c.kept: merging(f), new(string): wholeShop(f)} {
+				twins := map[*string]methods{&c.kept: merging(f), new(string): wholeShop(f)}
+				for want, m := range twins {
 					follower := newShop(name, m)
 					source := Of(follower)
 					if streams {
@@ -76,7 +77,8 @@ func TestDeletedKeyOfTheInitialStateDoesNotReturn(t *testing.T) {
 
 func TestMergeIsFoundInTheSnapshotOfAnotherVersion(t *testing.T) {
 	snapshot := []byte(`{"Orders":{"b":{"Item":"b"}},"Removed":1}`)
-	for want, m := range map[string]methods{"shop.Orders": merging(plainJSON), "": wholeShop(plainJSON)} {
+	twins := map[string]methods{"shop.Orders": merging(plainJSON), "": wholeShop(plainJSON)}
+	for want, m := range twins {
 		follower := newShop("JSON", m)
 		source := Of(follower)
 		withOrders(follower, "a")

@@ -6,8 +6,9 @@
 //   - The bytes that the machine returns are copied at once, so it may return its own slice.
 //   - A panic fails only that capture.
 //
-// A [Source] begins a capture, and its [State] writes the bytes. empty.go decides whether zero
-// bytes are a state. spill.go keeps a stream that cannot be written yet, and spills.go has it give
+// A [Source] begins a capture, and its [State] writes the bytes. loss.go fails a capture that
+// omits state, and empty.go decides whether zero bytes are a state. merge.go fails a Restore that
+// keeps old state. spill.go keeps a stream that cannot be written yet, and spills.go has it give
 // way to the log and the snapshots.
 package capture
 
@@ -83,7 +84,7 @@ func Of(m Machine) *Source {
 	return s
 }
 
-// Bind sets the machine of a Source.
+// Bind sets the machine of a Source. A new machine must be in its initial state.
 func (s *Source) Bind(m Machine) {
 	isOther := reflect.TypeOf(m) != reflect.TypeOf(s.machine)
 	s.bindMethods(m)

@@ -21,7 +21,8 @@ import (
 // skipped entry cannot, because they belong to one index.
 
 // ErrSnapshot means that the state machine could not write its state: it returned an error,
-// panicked, or wrote too many bytes. The error also wraps the cause. The storage is not at fault.
+// panicked, omitted a field, or wrote too many bytes. The error also wraps the cause. The storage
+// is not at fault.
 var ErrSnapshot = errors.New("driver: the state machine failed to write its state")
 
 // SnapshotErr returns why the state machine's last snapshot failed, or nil. The error matches

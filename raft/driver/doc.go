@@ -18,11 +18,13 @@
 //     is called again for the commands after the last snapshot.
 //   - Query: once for each read, at the node that serves it. [Driver.Backup] is one or more reads.
 //   - Snapshot: for a snapshot, a backup or a hash, to measure the state, before an entry of
-//     Options.SkipEntries, and before a restore of zero bytes. [Capturer] and [Streamer] have
-//     methods that take its place.
+//     Options.SkipEntries, and before a restore of zero bytes. To check the machine, also after the
+//     first writes that set a field, and after Restore. [Capturer] and [Streamer] have methods that
+//     take its place.
 //   - Restore: at the start, if there is a snapshot or a backup. On a running node, for each
 //     snapshot from the leader, and to undo a skipped command. The driver omits the call if both
-//     the snapshot and the state have zero bytes.
+//     the snapshot and the state have zero bytes. If a check suspects a fault, it also calls
+//     Restore and Snapshot on a twin: an empty copy of the machine, which shares only its loggers.
 //   - Known and Prepare: for each command, at the node where it is submitted. Prepare is called
 //     only for a command that is not known.
 //   - Skip: after Apply has panicked at an entry of Options.SkipEntries.
@@ -162,6 +164,9 @@
 //   - If the state machine embeds another one and overrides a method, the driver uses no promoted
 //     method that would bypass the override; see [Optional]. (TestOptionalMethods,
 //     TestEmbeddingMachineKeepsItsState)
+//   - A Restore that keeps a part of the old state fails with [ErrRestore], if a twin shows that.
+//     A machine with a field that can be closed, or whose bytes vary in more than their order, is
+//     not checked. (TestMergingRestoreIsRefused)
 //   - [Driver.Backup] uses the same methods as a snapshot. (TestEmbeddingMachineKeepsItsState,
 //     TestStreamingIsOptIn)
 //   - [Driver.Hash] hashes the bytes of a backup, as they are after exactly the given entry.
@@ -180,8 +185,9 @@
 //   - Zero bytes are a state, and cause one warning. Before it restores them, the driver captures
 //     the state to see whether that is empty already. (TestDrainedStateHasSnapshotsAndBackups,
 //     TestEmptySnapshotIsReported, TestEmptySnapshotIsRestored)
-//   - Otherwise the start captures nothing. With a Settings.SnapshotEntries of a million or more,
-//     nor does the node until a snapshot is due, unless the program asks for it.
+//   - Otherwise the start captures nothing, unless the initial state has a map with entries. With a
+//     Settings.SnapshotEntries of a million or more, nor does the node until a snapshot is due,
+//     unless the program asks for it.
 //     (TestStartCallsNoSnapshot, TestSnapshotsThatAreOffAreNotTaken)
 //
 // A failed snapshot does not replace the log.
@@ -190,6 +196,13 @@
 //     CaptureStream or the functions that they return. The node keeps its log, serves, and tries
 //     again as for a full storage. [Driver.SnapshotErr] has the cause, and the log has the first of
 //     a series. (TestFailedSnapshotKeepsTheLog, TestReplicaStoresNoFailedSnapshot)
+//   - A snapshot fails if encoding/json or encoding/gob omits an unexported field that has changed,
+//     and Restore does not rebuild it; or if it is empty although the machine has data. To see that,
+//     the driver reads the machine's fields, under those of its mutexes, and skips the fields with
+//     the tag json:"-". It checks a state of up to 1 MiB after the write that sets the field, and a
+//     larger one at each call of Snapshot. A Capturer or a Streamer is checked only if a struct has
+//     both exported and unexported data. (TestSnapshotThatOmitsStateKeepsTheLog,
+//     TestOmissionIsReportedAtTheFirstWrite)
 //   - A backup fails in the same cases, with [ErrSnapshot]. (TestFailedCaptureFailsTheBackup)
 //   - If another member stores the state, a snapshot also fails if it exceeds the node's own
 //     Settings.MaxStateBytes. (TestSnapshotThatPeersWouldRefuseFails)
@@ -203,7 +216,9 @@
 //   - A measurement that may block requests waits until the node is idle.
 //     (TestSlowStateIsMeasuredOnlyWhenIdle)
 //
-// Stored membership wins.
+// The members are durable.
 //
+//   - A nil Storage is refused unless the node is, and stays, the only member.
+//     (TestOnlyASoleNodeStartsWithoutAStorage, TestNodeWithoutAStorageAddsNoPeer)
 //   - Settings.Members counts only when the storage is new. (TestStoredMembershipWins)
 package driver

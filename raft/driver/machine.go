@@ -19,7 +19,7 @@ type StateMachine[C, R any] interface {
 	// Snapshot returns the whole state. Equal states give equal bytes, at most the peers'
 	// Settings.MaxStateBytes. It reports an error by panic(err), which fails only this snapshot;
 	// see [ErrSnapshot]. The driver copies the bytes before its next call. They replace the log, so
-	// zero bytes must mean an empty state; the node logs a warning when it meets them.
+	// the snapshot fails if it is seen to omit a field. The tag json:"-" marks a field as no state.
 	Snapshot() []byte
 	// Restore replaces the whole state with one that Snapshot returned, on this node or another.
 	// If it returns an error, the state must be unchanged.

@@ -33,7 +33,8 @@ type Streamer interface {
 func warnUnlessStreamed(m any, log *slog.Logger) {
 	if _, ok := Optional[Streamer](m); !ok {
 		log.Warn("snapshots are whole in memory: the state machine overrides Snapshot, Capture or "+
-			"Restore of an embedded type, but not its streaming methods", "type", fmt.Sprintf("%T", m))
+			"Restore of an embedded type, but not its streaming methods",
+			"type", fmt.Sprintf("%T", m))
 	}
 }
 

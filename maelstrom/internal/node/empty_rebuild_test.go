@@ -31,7 +31,8 @@ func (l *sharedLog) count(phrase string) int {
 // Each of three members tries zero bytes, loses its state to that, and rebuilds it, while clients
 // write at all of them. No write is lost or repeated, and no reply shows a state of the rebuild.
 func TestRebuildUnderLoad(t *testing.T) {
-	for traits, onDisk := range map[string]bool{"wipes once hidden": false, "wipes once streams": true} {
+	machines := map[string]bool{"wipes once hidden": false, "wipes once streams": true}
+	for traits, onDisk := range machines {
 		synctest.Test(t, func(t *testing.T) {
 			c := newJobsCluster(t, traits, onDisk, "n1", "n2", "n3")
 			for _, name := range three {

@@ -15,8 +15,8 @@ import (
 	"maelraft/raft"
 )
 
-// emptied is a counter whose snapshot has zero bytes after a command, and whose memory does not show
-// whether that is right.
+// emptied is a counter whose snapshot has zero bytes after a command, and whose memory does not
+// show whether that is right.
 type emptied struct {
 	counter `json:"-"`
 	restore func() error

@@ -1,4 +1,4 @@
-package capture
+package memory
 
 import (
 	"encoding"
@@ -26,7 +26,7 @@ func mayBeState(owner reflect.Type, f reflect.StructField, value reflect.Value) 
 	if isData(t) {
 		return true
 	}
-	if isCollection(t.Kind()) {
+	if IsCollection(t.Kind()) {
 		return f.IsExported()
 	}
 	if pointee(t).Kind() != reflect.Struct {
@@ -63,7 +63,8 @@ func isMutex(t reflect.Type) bool {
 	return t == reflect.TypeFor[sync.Mutex]() || t == reflect.TypeFor[sync.RWMutex]()
 }
 
-func isCollection(k reflect.Kind) bool { return k == reflect.Map || k == reflect.Slice }
+// IsCollection reports whether a kind is that of a map or a slice.
+func IsCollection(k reflect.Kind) bool { return k == reflect.Map || k == reflect.Slice }
 
 // hasFields reports whether a type is a struct that the standard encoders write field by field.
 func hasFields(t reflect.Type) bool { return t.Kind() == reflect.Struct && !encodesItself(t) }
@@ -87,15 +88,15 @@ var isData = remembered(func(t reflect.Type) bool {
 	})
 })
 
-// hasOmitted reports whether a type leads to data that the standard encoders leave out.
-var hasOmitted = remembered(func(t reflect.Type) bool {
+// HasOmitted reports whether a type leads to data that the standard encoders leave out.
+var HasOmitted = remembered(func(t reflect.Type) bool {
 	return leadsTo(t, nil, func(t reflect.Type) bool {
 		return hasFields(t) && anyField(t, isOmittedData)
 	})
 })
 
-// hasMixed reports whether a type leads to a struct with both kinds of data: exported and not.
-func hasMixed(t reflect.Type) bool {
+// HasMixed reports whether a type leads to a struct with both kinds of data: exported and not.
+func HasMixed(t reflect.Type) bool {
 	isExported := func(f reflect.StructField) bool { return f.IsExported() && !isExempt(f) }
 	return leadsTo(t, nil, func(t reflect.Type) bool {
 		return hasFields(t) && anyField(t, isExported) && anyField(t, isOmittedData)
@@ -138,7 +139,7 @@ func anyField(t reflect.Type, matches func(reflect.StructField) bool) bool {
 }
 
 func hasElements(t reflect.Type) bool {
-	return (isCollection(t.Kind()) || t.Kind() == reflect.Array) && !encodesItself(t)
+	return (IsCollection(t.Kind()) || t.Kind() == reflect.Array) && !encodesItself(t)
 }
 
 // remembered returns a predicate that evaluates another once for each type.

@@ -1,4 +1,4 @@
-package capture
+package memory
 
 import (
 	"io"
@@ -13,38 +13,38 @@ import (
 // twinChannelCapacity lets the Restore of a twin send its notifications, which no one receives.
 const twinChannelCapacity = 1 << 10
 
-// newTwin returns a twin, which keeps those numbers and strings that are as in the initial
+// NewTwin returns a twin, which keeps those numbers and strings that are as in the initial
 // contents, because they may be settings. It returns nil if the memory cannot be read now.
-func newTwin(m Machine, initial contents) (twin Machine) {
-	readMemory(m, func(parts []*component) {
+func NewTwin[M any](m M, initial Contents) (twin M) {
+	Read(m, func(parts []*Part) {
 		t := twinning{initial, map[string]bool{}}
 		for _, p := range parts {
-			t.isPart[p.path] = true
+			t.isPart[p.Path] = true
 		}
 		root := reflect.ValueOf(m)
-		twin, _ = t.emptied(typeName(root.Type()), root).Interface().(Machine)
+		twin, _ = t.emptied(typeName(root.Type()), root).Interface().(M)
 	})
 	return twin
 }
 
-// holdsResource reports whether a machine has something to close, such as a database. The Restore
+// HoldsResource reports whether a machine has something to close, such as a database. The Restore
 // of a twin could then replace the files that the running machine has open.
-func holdsResource(m Machine) (holds bool) {
+func HoldsResource(m any) (holds bool) {
 	isCloser := func(t reflect.Type) bool {
 		return reflect.PointerTo(t).Implements(reflect.TypeFor[io.Closer]()) ||
 			t.Implements(reflect.TypeFor[io.Closer]())
 	}
-	hasCloser := func(p *component) bool {
-		t := p.value.Type()
+	hasCloser := func(p *Part) bool {
+		t := p.Value.Type()
 		return isCloser(t) || t.Kind() == reflect.Struct &&
 			anyField(t, func(f reflect.StructField) bool { return isCloser(f.Type) })
 	}
-	readMemory(m, func(parts []*component) { holds = slices.ContainsFunc(parts, hasCloser) })
+	Read(m, func(parts []*Part) { holds = slices.ContainsFunc(parts, hasCloser) })
 	return holds
 }
 
 type twinning struct {
-	initial contents
+	initial Contents
 	isPart  map[string]bool
 }
 

@@ -1,4 +1,9 @@
-package capture
+// Package memory reads the fields of a user's state machine by reflection. The bytes of a snapshot
+// cannot show what they lack, so package capture compares them with the machine's memory.
+//
+// Other goroutines of the program may use that memory too. So a reader holds the machine's own
+// mutexes, and does not enter a map or a slice unless it knows that Snapshot does.
+package memory
 
 import (
 	"iter"
@@ -8,33 +13,27 @@ import (
 	"sync"
 )
 
-// The bytes of a snapshot cannot show what they lack, so loss.go and merge.go look at the memory of
-// the machine. This file reads it.
-//
-// Other goroutines of the program may use that memory too. So a reader holds the machine's own
-// mutexes, and does not enter a map or a slice unless it knows that Snapshot does.
-
-// component is a machine, or a field that is reached from it without entering a map or a slice.
-type component struct {
-	path  string        // such as shop.Orders
-	value reflect.Value // it is addressable, and is neither a pointer nor an interface
+// Part is a machine, or a field that is reached from it without entering a map or a slice.
+type Part struct {
+	Path  string        // such as shop.Orders
+	Value reflect.Value // it is addressable, and is neither a pointer nor an interface
 	// isOmitted says that encoding/json and encoding/gob leave the part out of the enclosing one.
 	isOmitted bool
-	parent    *component
+	Parent    *Part
 }
 
 // isWithin reports whether the part, which may be nil, or one that encloses it has a type.
-func (p *component) isWithin(t reflect.Type) bool {
-	return p != nil && (p.value.Type() == t || p.parent.isWithin(t))
+func (p *Part) isWithin(t reflect.Type) bool {
+	return p != nil && (p.Value.Type() == t || p.Parent.isWithin(t))
 }
 
-// readMemory calls read with the parts of a machine, each before its fields. It reports false, and
+// Read calls read with the parts of a machine, each before its fields. It reports false, and
 // does not call read, if another goroutine keeps one of the machine's mutexes.
-func readMemory(m Machine, read func(parts []*component)) bool {
+func Read(m any, read func(parts []*Part)) bool {
 	var r reader
 	defer r.unlock()
 	root := reflect.ValueOf(m)
-	r.add(&component{path: typeName(root.Type()), value: root})
+	r.add(&Part{Path: typeName(root.Type()), Value: root})
 	if !r.isBusy {
 		read(r.parts)
 	}
@@ -43,29 +42,29 @@ func readMemory(m Machine, read func(parts []*component)) bool {
 
 // reader collects the parts of a machine, and holds its mutexes.
 type reader struct {
-	parts   []*component
+	parts   []*Part
 	held    []any // the mutexes, of which several parts may share one
 	unlocks []func()
 	isBusy  bool
 }
 
-func (r *reader) add(p *component) {
-	p.value = follow(p.value)
-	if !p.value.IsValid() || p.parent.isWithin(p.value.Type()) {
+func (r *reader) add(p *Part) {
+	p.Value = follow(p.Value)
+	if !p.Value.IsValid() || p.Parent.isWithin(p.Value.Type()) {
 		return // a list or a tree is read only at its first level
 	}
 	r.parts = append(r.parts, p)
-	if !hasFields(p.value.Type()) && (p.parent != nil || p.value.Kind() != reflect.Struct) {
+	if !hasFields(p.Value.Type()) && (p.Parent != nil || p.Value.Kind() != reflect.Struct) {
 		return
 	}
-	for f, value := range fieldsOf(p.value) {
+	for f, value := range fieldsOf(p.Value) {
 		if isMutex(f.Type) {
 			r.lock(follow(value))
 		}
 	}
-	for f, value := range fieldsOf(p.value) {
-		if !r.isBusy && mayBeState(p.value.Type(), f, value) {
-			r.add(&component{p.path + "." + f.Name, value, isOmitted(f), p})
+	for f, value := range fieldsOf(p.Value) {
+		if !r.isBusy && mayBeState(p.Value.Type(), f, value) {
+			r.add(&Part{p.Path + "." + f.Name, value, isOmitted(f), p})
 		}
 	}
 }
@@ -132,53 +131,54 @@ func follow(v reflect.Value) reflect.Value {
 	return addressable
 }
 
-// summary is what the checks know of a part that has no fields. It is zero if the part is empty.
-type summary struct {
-	kind   reflect.Kind
-	length int // of a map or a slice
+// Summary is what the checks know of a part that has no fields. It is zero if the part is empty.
+type Summary struct {
+	Kind   reflect.Kind
+	Length int // of a map or a slice
 	scalar any // a copy of any other value, if that can be compared
 }
 
 // maxScalarBytes keeps a large array from being copied.
 const maxScalarBytes = 1 << 10
 
-func summarize(v reflect.Value) summary {
+func summarize(v reflect.Value) Summary {
 	switch {
-	case isCollection(v.Kind()) && v.Len() > 0:
-		return summary{kind: v.Kind(), length: v.Len()}
-	case isCollection(v.Kind()), v.IsZero():
-		return summary{}
+	case IsCollection(v.Kind()) && v.Len() > 0:
+		return Summary{Kind: v.Kind(), Length: v.Len()}
+	case IsCollection(v.Kind()), v.IsZero():
+		return Summary{}
 	case v.Type().Size() <= maxScalarBytes && v.Comparable() && v.Equal(v): // as NaN is not
-		return summary{kind: v.Kind(), scalar: v.Interface()}
+		return Summary{Kind: v.Kind(), scalar: v.Interface()}
 	}
-	return summary{kind: v.Kind()}
+	return Summary{Kind: v.Kind()}
 }
 
-// contents has the summaries of a machine's parts that are not empty, by their paths.
-type contents map[string]summary
+// Contents has the summaries of a machine's parts that are not empty, by their paths.
+type Contents map[string]Summary
 
-func contentsOf(parts []*component) contents {
-	c := contents{}
+// ContentsOf returns the contents of the parts of a machine.
+func ContentsOf(parts []*Part) Contents {
+	c := Contents{}
 	for _, p := range parts {
-		if hasFields(p.value.Type()) {
+		if hasFields(p.Value.Type()) {
 			continue
 		}
-		if s := summarize(p.value); s != (summary{}) {
-			c[p.path] = s
+		if s := summarize(p.Value); s != (Summary{}) {
+			c[p.Path] = s
 		}
 	}
 	return c
 }
 
-// readContents returns the contents of a machine, or nil if its memory cannot be read now.
-func readContents(m Machine) (c contents) {
-	readMemory(m, func(parts []*component) { c = contentsOf(parts) })
+// ReadContents returns the contents of a machine, or nil if its memory cannot be read now.
+func ReadContents(m any) (c Contents) {
+	Read(m, func(parts []*Part) { c = ContentsOf(parts) })
 	return c
 }
 
-// changedFrom returns those of the contents that differ from earlier ones.
-func (c contents) changedFrom(earlier contents) contents {
-	changed := contents{}
+// ChangedFrom returns those of the contents that differ from earlier ones.
+func (c Contents) ChangedFrom(earlier Contents) Contents {
+	changed := Contents{}
 	for path, s := range c {
 		if s != earlier[path] {
 			changed[path] = s
