@@ -11,8 +11,8 @@
 //
 // Zero bytes may be an empty state, or come from a Snapshot that has dropped an error. Such a
 // snapshot fails if the machine's fields have data. If they show none, the node keeps its log and
-// its previous snapshot, says so once in its log output, and calls Snapshot again every few seconds.
-// The data of a state that has shrunk to zero bytes stays on the disk meanwhile.
+// its previous snapshot, says so once in its log output, and calls Snapshot again every few
+// seconds. The data of a state that has shrunk to zero bytes stays on the disk meanwhile.
 // Zero bytes replace the log only in these cases:
 //
 //   - The log has twice the bytes at which a snapshot is due. By default that is 32 MiB, or a

@@ -52,9 +52,10 @@ func (m *member) checkJoin(ctx context.Context) (wait func()) {
 		// Its --join is meant for its own cluster, in which no other node may be left to answer.
 		background.Go(func() { m.awaitJoinAnswer(ctx) })
 	case ctx.Err() == nil:
-		m.holdDown(fmt.Errorf("it has the data of a cluster of one node, and no address of --join %s "+
-			"has confirmed that it belongs to that cluster. To join another cluster, start %s with "+
-			"an empty directory. To serve this data, leave out --join", strings.Join(j.flag, ","), m.name))
+		m.holdDown(fmt.Errorf("it has the data of a cluster of one node, and no address of "+
+			"--join %s has confirmed that it belongs to that cluster. To join another cluster, "+
+			"start %s with an empty directory. To serve this data, leave out --join",
+			strings.Join(j.flag, ","), m.name))
 		m.awaitJoinAnswer(ctx)
 		m.whyDown.Store(nil)
 	}

@@ -83,7 +83,8 @@ func (n *lineNode) run(ctx context.Context, node Node, nodes []string, up func()
 			return fmt.Errorf("the node has ended: %w", err)
 		}
 		if n.member.onExit == stayDown {
-			n.member.holdDown(fmt.Errorf("it has ended (%w), and stays down: %w", err, errNoDataDirectory))
+			cause := fmt.Errorf("it has ended (%w), and stays down: %w", err, errNoDataDirectory)
+			n.member.holdDown(cause)
 			<-ctx.Done()
 			return ctx.Err()
 		}

@@ -60,7 +60,8 @@ func TestProgramThatStaysDownSaysWhy(t *testing.T) {
 		if status, text := c.get("n1/livez"); status != 200 {
 			c.Errorf("/livez: %s", text)
 		}
-		if status, text := c.get("n1/readyz"); status != 503 || !strings.Contains(text, "--restart") {
+		status, text := c.get("n1/readyz")
+		if status != 503 || !strings.Contains(text, "--restart") {
 			c.Errorf("/readyz: %d, %s", status, text)
 		}
 		var table strings.Builder

@@ -56,7 +56,8 @@ func killLocalNodes(t *testing.T, o Options, want string) {
 			t.Fatalf("%s is gone: %v", name, err)
 		}
 		lines.Scan()
-		if !strings.HasPrefix(lines.Text(), name+" has ended") || !strings.Contains(lines.Text(), want) {
+		hasEnded := strings.HasPrefix(lines.Text(), name+" has ended")
+		if !hasEnded || !strings.Contains(lines.Text(), want) {
 			t.Fatalf("%s was killed: %s", name, lines.Text())
 		}
 	}

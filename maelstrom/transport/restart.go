@@ -23,7 +23,8 @@ const (
 )
 
 var errNoDataDirectory = errors.New("the program has no data directory, so it would return " +
-	"without its votes and its log. Give it one with --data-flag, or pass --restart if it needs none")
+	"without its votes and its log. Give it one with --data-flag, or pass --restart if it " +
+	"needs none")
 
 func (o Options) exitPolicy() exitPolicy {
 	switch {

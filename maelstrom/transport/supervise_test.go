@@ -309,7 +309,8 @@ func TestSoleVoterDoesNotExitWithTheLastCopyOfItsLog(t *testing.T) {
 			})
 			var members []backend.Member
 			for name := range strings.FieldsSeq(test.voters) {
-				members = append(members, backend.Member{Name: name, ID: name, Role: backend.RoleVoter})
+				voter := backend.Member{Name: name, ID: name, Role: backend.RoleVoter}
+				members = append(members, voter)
 			}
 			m.mesh.SetMembers(backend.Position{}, members)
 			ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)

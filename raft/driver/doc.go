@@ -197,12 +197,12 @@
 //     again as for a full storage. [Driver.SnapshotErr] has the cause, and the log has the first of
 //     a series. (TestFailedSnapshotKeepsTheLog, TestReplicaStoresNoFailedSnapshot)
 //   - A snapshot fails if encoding/json or encoding/gob omits an unexported field that has changed,
-//     and Restore does not rebuild it; or if it is empty although the machine has data. To see that,
-//     the driver reads the machine's fields, under those of its mutexes, and skips the fields with
-//     the tag json:"-". It checks a state of up to 1 MiB after the write that sets the field, and a
-//     larger one at each call of Snapshot. A Capturer or a Streamer is checked only if a struct has
-//     both exported and unexported data. (TestSnapshotThatOmitsStateKeepsTheLog,
-//     TestOmissionIsReportedAtTheFirstWrite)
+//     and Restore does not rebuild it. It also fails if it is empty although the machine has data.
+//     To see that, the driver reads the machine's fields while it holds the machine's mutexes, and
+//     skips the fields with the tag json:"-". It checks a state of up to 1 MiB after the write that
+//     sets the field, and a larger one at each call of Snapshot. A Capturer or a Streamer is
+//     checked only if it has a struct with both exported and unexported data.
+//     (TestSnapshotThatOmitsStateKeepsTheLog, TestOmissionIsReportedAtTheFirstWrite)
 //   - A backup fails in the same cases, with [ErrSnapshot]. (TestFailedCaptureFailsTheBackup)
 //   - If another member stores the state, a snapshot also fails if it exceeds the node's own
 //     Settings.MaxStateBytes. (TestSnapshotThatPeersWouldRefuseFails)

@@ -15,13 +15,13 @@ var (
 	}
 	// rolledBack covers lost writes and a failed repair, until the next repair succeeds.
 	rolledBack = &exception{
-		"a rolled-back disk", "docs/cluster/troubleshooting.md",
-		"You start an old copy at the node's address, and it reaches only peers that have been down",
+		"a rolled-back disk", "docs/cluster/production.md",
+		"nor a copy that reaches only peers that have been down since it was made",
 	}
 	// loneFounder covers only the writes that the founder itself acknowledges.
 	loneFounder = &exception{
-		"a new sole founder that no member reaches", "docs/cluster/troubleshooting.md",
-		"If no other member reaches it in time, it starts a new, empty cluster",
+		"a new sole founder that no member reaches", "docs/cluster/production.md",
+		"An empty node that is alone in its `--peers` starts a new cluster",
 	}
 
 	exceptions = []*exception{majorityGone, rolledBack, loneFounder}
