@@ -2,14 +2,17 @@ package capture
 
 import (
 	"bytes"
+	"errors"
 	"maps"
 	"slices"
 
 	"maelraft/internal/capture/memory"
 )
 
-// This file decides from a machine's memory whether a blank snapshot is right. If the memory shows
-// nothing, as when the state is in a database, empty.go has the last word on zero bytes.
+// A blank snapshot is right if the parts that Snapshot writes are empty. The other parts may hold
+// statistics, or what is left of a drained queue. Twins show which parts are which, and whether
+// Snapshot is a stub that writes none. If memory shows nothing, as when the state is in a global
+// variable, empty.go has the last word on zero bytes.
 
 // isBlank reports whether a snapshot holds nothing.
 func isBlank(snapshot []byte) bool {
@@ -20,54 +23,67 @@ func isBlank(snapshot []byte) bool {
 	return len(snapshot) == 0
 }
 
+// coverage says what a machine's Snapshot writes. It is zero if that is unknown.
+type coverage struct {
+	isStub    bool
+	isWritten map[string]bool
+}
+
 // checkBlank returns the error that a blank snapshot of the current state has.
-func (l *lossCheck) checkBlank(s *Source, snapshot []byte, mayStream bool) error {
-	var now memory.Contents
-	var hasCollections bool
-	isRead := memory.Read(s.machine, func(parts []*memory.Part) {
-		now = memory.ContentsOf(parts)
-		hasCollections = slices.ContainsFunc(parts, func(p *memory.Part) bool {
-			return memory.IsCollection(p.Value.Kind())
-		})
+func (l *lossCheck) checkBlank(s *Source, mayStream bool) error {
+	var changed memory.Contents
+	var leaves []*memory.Part
+	memory.Read(s.machine, func(parts []*memory.Part) {
+		changed = memory.ContentsOf(parts).ChangedFrom(l.initial)
+		leaves = slices.DeleteFunc(parts, func(p *memory.Part) bool { return !p.IsLeaf() })
 	})
-	if !isRead || l.isOff || l.hasDrained(now) {
+	var stores []string
+	if l.hasWrites {
+		stores = memory.Stores(s.machine)
+	}
+	if len(changed) == 0 && len(stores) == 0 {
 		return nil
 	}
-	lost := now.ChangedFrom(l.initial)
-	if hasCollections {
-		// Beside an empty collection, a number may be left over, such as a count of calls.
-		maps.DeleteFunc(lost, func(_ string, s memory.Summary) bool { return s.Length == 0 })
-	} else if len(lost) > 0 {
-		lost = lost.ChangedFrom(l.meaningOfBlank(s, snapshot, mayStream))
+	if l.coverage == nil {
+		l.coverage = s.findCoverage(leaves, mayStream)
 	}
-	return lossError("the snapshot is empty", slices.Sorted(maps.Keys(lost)),
-		"export it and let Snapshot return it")
+	lost := l.coverage.lostOf(changed, leaves)
+	if l.coverage.isStub {
+		lost = append(lost, stores...)
+	}
+	return lossError("the snapshot is empty", lost, "export it and let Snapshot return it")
 }
 
-// hasDrained reports whether a field that may have filled an earlier snapshot is empty.
-func (l *lossCheck) hasDrained(now memory.Contents) bool {
-	for path := range l.wasFilled {
-		if _, isFilled := now[path]; !isFilled {
-			return true
+// findCoverage has Snapshot called on a twin for each part.
+func (s *Source) findCoverage(leaves []*memory.Part, mayStream bool) *coverage {
+	startsBlank, err := s.twinIsBlank("", mayStream)
+	if err != nil {
+		return &coverage{}
+	}
+	c := &coverage{isWritten: map[string]bool{}}
+	for _, p := range leaves {
+		staysBlank, err := s.twinIsBlank(p.Path, mayStream)
+		if errors.Is(err, errHangs) {
+			return &coverage{}
+		}
+		if !staysBlank { // also a panic shows that Snapshot has read the part
+			c.isWritten[p.Path] = true
 		}
 	}
-	return false
+	c.isStub = startsBlank && len(c.isWritten) == 0
+	return c
 }
 
-// meaningOfBlank returns the contents that a blank snapshot stands for, such as default values.
-func (l *lossCheck) meaningOfBlank(s *Source, snapshot []byte, mayStream bool) memory.Contents {
-	if l.blank != nil || memory.HoldsResource(s.machine) {
-		return l.blank
-	}
-	if twin := memory.NewTwin(s.machine, l.initial); twin != nil {
-		s.tryRestore(twin, snapshot, mayStream)
-		l.blank = memory.ReadContents(twin)
-	}
-	return l.blank
-}
-
-func (l *lossCheck) noteFilled(c memory.Contents) {
-	for path := range c {
-		l.wasFilled[path] = true
-	}
+// lostOf returns those of the changed parts that a blank snapshot would lose.
+func (c *coverage) lostOf(changed memory.Contents, leaves []*memory.Part) []string {
+	// A number proves little: it may count the calls, or have a default that is not zero.
+	numbersCount := c.isStub && !slices.ContainsFunc(leaves, func(p *memory.Part) bool {
+		return memory.IsCollection(p.Value.Kind())
+	})
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(changed)), func(path string) bool {
+		if changed[path].Length == 0 {
+			return !numbersCount
+		}
+		return !c.isStub && !c.isWritten[path]
+	})
 }

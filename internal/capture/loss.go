@@ -1,7 +1,6 @@
 package capture
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"maps"
@@ -15,8 +14,8 @@ import (
 // A snapshot replaces the log, so what it leaves out is lost at the next restart. The machine's
 // memory shows two ways in which that happens without the author's knowledge:
 //
-//   - An encoder silently omits an unexported field that has changed, and Restore does not rebuild
-//     that field in a twin.
+//   - An encoder silently omits an unexported field that has changed, and Restore is not seen to
+//     rebuild that field.
 //   - The snapshot is blank although the machine has data. Snapshot is a stub, has dropped an
 //     error, or has marshaled a struct without exported fields.
 //
@@ -30,29 +29,29 @@ var ErrLoss = errors.New("a restart would lose")
 // write costs visitsPerWrite.
 const freeVisits, visitsPerWrite = 100, 4
 
+// busyPause is the number of writes until the next attempt, if the memory could not be read.
+const busyPause = 100
+
 // lossCheck is what is known of the snapshots of one machine.
 type lossCheck struct {
 	initial memory.Contents // nil if they could not be read
 
 	isEncoded map[string]bool // whether an encoder writes a part, once a snapshot has shown that
 	isRebuilt map[string]bool // the omitted fields that Restore sets
-	// wasFilled has the fields that had a value when a snapshot was not blank. If one of them is
-	// empty, that explains a blank snapshot.
-	wasFilled map[string]bool
-	blank     memory.Contents // what Restore makes of a blank snapshot, once that has been tried
+	coverage  *coverage       // nil until a blank snapshot needs it
 	omission  error           // it lasts, because it is a fault of the program
 
 	isOff     bool // the machine is not checked at all
 	isSettled bool // no part is left that an encoder writes, or may write
 	isLarge   bool // too large for a probe
-	writes    int
+	hasWrites bool
 	pause     int // the writes until the next look at the memory
 }
 
 func newLossCheck(m Machine, serializesLater bool) *lossCheck {
 	l := &lossCheck{
 		initial:   memory.ReadContents(m),
-		isEncoded: map[string]bool{}, isRebuilt: map[string]bool{}, wasFilled: map[string]bool{},
+		isEncoded: map[string]bool{}, isRebuilt: map[string]bool{},
 	}
 	// A probe blocks requests, which the author of a Capturer or a Streamer has taken care to avoid.
 	isSpared := serializesLater && !memory.HasMixed(reflect.TypeOf(m))
@@ -69,14 +68,15 @@ func (l *lossCheck) check(s *Source, snapshot []byte, mayStream bool) error {
 		l.omission = l.checkOmissions(s, snapshot, mayStream)
 		l.isSettled = l.omission != nil
 	}
-	if l.omission == nil && isBlank(snapshot) {
-		return l.checkBlank(s, snapshot, mayStream)
+	if !l.isOff && l.omission == nil && isBlank(snapshot) {
+		return l.checkBlank(s, mayStream)
 	}
 	return l.omission
 }
 
 // hasQuestions reports whether a part has changed of which too little is known.
 func (l *lossCheck) hasQuestions(m Machine) (has bool) {
+	l.pause = busyPause
 	memory.Read(m, func(parts []*memory.Part) {
 		open := l.unclassified(parts)
 		omitted := memory.FindOmissions(parts, l.isEncoded, l.initial)
@@ -128,7 +128,6 @@ func (l *lossCheck) learnFrom(m Machine, snapshot []byte) {
 		open = l.changedAmong(l.unclassified(parts), parts)
 		now = memory.ContentsOf(parts)
 	})
-	l.noteFilled(now)
 	if len(open) == 0 {
 		return
 	}
@@ -154,30 +153,21 @@ func (l *lossCheck) omittedFrom(m Machine, initial memory.Contents) (paths map[s
 	return paths
 }
 
-// checkOmissions returns an error if an encoder omits a field that Restore does not rebuild.
+// checkOmissions returns an error if an encoder omits a field, unless a twin shows that Restore
+// rebuilds it. Without that proof, a tag costs the author less than lost data.
 func (l *lossCheck) checkOmissions(s *Source, snapshot []byte, mayStream bool) error {
 	omitted := l.omittedFrom(s.machine, l.initial)
 	if len(l.notRebuilt(omitted)) == 0 {
 		return nil
 	}
-	twin := memory.NewTwin(s.machine, l.initial)
-	if twin == nil {
-		return nil
-	}
-	before := memory.ReadContents(twin)
-	s.tryRestore(twin, snapshot, mayStream)
-	maps.Copy(l.isRebuilt, l.omittedFrom(twin, before))
-	return lossError("the snapshot omits unexported fields", l.notRebuilt(omitted), "export it")
-}
-
-// tryRestore gives a twin a snapshot. What Restore has set before a failure counts too.
-func (s *Source) tryRestore(twin Machine, snapshot []byte, mayStream bool) {
-	_ = restoreError(func() error {
-		if mayStream && s.streamer != nil {
-			return twin.(Streamer).RestoreStream(bytes.NewReader(snapshot))
+	if twin := s.twinForRestore(); twin != nil {
+		before := memory.ReadContents(twin)
+		// What Restore has set before a failure counts too.
+		if err := s.restoreTwin(twin, snapshot, mayStream); !errors.Is(err, errHangs) {
+			maps.Copy(l.isRebuilt, l.omittedFrom(twin, before))
 		}
-		return twin.Restore(bytes.Clone(snapshot))
-	})
+	}
+	return lossError("the snapshot omits unexported fields", l.notRebuilt(omitted), "export it")
 }
 
 func lossError(cause string, lost []string, remedy string) error {

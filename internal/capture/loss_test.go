@@ -7,13 +7,19 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"os"
+	"runtime"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
+	"time"
 )
 
 // afterWrite does what a replica does after each write.
 func afterWrite(s *Source) error {
-	if !s.ShouldProbe(true) {
+	if !s.ShouldProbe(1) {
 		return nil
 	}
 	return s.Probe(true)
@@ -141,50 +147,61 @@ func TestLargeStateIsSearchedSeldom(t *testing.T) {
 	}
 }
 
-// holder has any state, and a snapshot that is fixed from outside.
-type holder[S any] struct {
+// stub has any state, and a Snapshot that writes none of it.
+type stub[S any] struct {
 	state    S
 	calls    int
-	snapshot *string `json:"-"`
+	snapshot string
 }
 
-func (h *holder[S]) Snapshot() []byte   { return []byte(*h.snapshot) }
-func (*holder[S]) Restore([]byte) error { return nil }
+func (s *stub[S]) Snapshot() []byte   { return []byte(strings.TrimSuffix(s.snapshot, "x")) }
+func (*stub[S]) Restore([]byte) error { return nil }
 
-func blankErr[S any](initial S, snapshot string, write func(*S)) error {
-	h := &holder[S]{state: initial, snapshot: &snapshot}
-	source := Of(h)
-	write(&h.state)
-	h.calls++
+func stubErr[S any](initial S, snapshot string, write func(*S)) error {
+	s := &stub[S]{state: initial, snapshot: snapshot}
+	source := Of(s)
+	write(&s.state)
+	s.calls++
 	return afterWrite(source)
 }
 
-func TestBlankSnapshotOfAMachineWithData(t *testing.T) {
+func TestStubFailsIfTheMachineHasData(t *testing.T) {
 	type ring struct{ next *ring }
 	for _, blank := range []string{"", "{}\n", "null", "[]"} {
-		wantLoss(t, "a map", blankErr(map[int]int{}, blank, func(m *map[int]int) { (*m)[1] = 1 }),
-			"holder.state")
-		wantLoss(t, "an empty map", blankErr(map[int]int{}, blank, func(*map[int]int) {}), "")
-		wantLoss(t, "a setting", blankErr([]int{1}, blank, func(*[]int) {}), "")
-		wantLoss(t, "a number", blankErr(0.0, blank, func(n *float64) { *n = math.NaN() }),
-			"holder.calls, holder.state")
-		wantLoss(t, "a list", blankErr(list.New(), blank, func(l **list.List) { (*l).PushBack(1) }),
-			"holder.calls, holder.state.len")
-		wantLoss(t, "a cycle", blankErr(&ring{}, blank, func(r **ring) { (*r).next = *r }),
-			"holder.calls")
+		wantLoss(t, "a map", stubErr(map[int]int{}, blank, func(m *map[int]int) { (*m)[1] = 1 }),
+			"stub.state")
+		wantLoss(t, "an empty map", stubErr(map[int]int{}, blank, func(*map[int]int) {}), "")
+		wantLoss(t, "a setting", stubErr([]int{1}, blank, func(*[]int) {}), "")
+		wantLoss(t, "a number", stubErr(0.0, blank, func(n *float64) { *n = math.NaN() }),
+			"stub.calls, stub.state")
+		wantLoss(t, "a list", stubErr(list.New(), blank, func(l **list.List) { (*l).PushBack(1) }),
+			"stub.calls, stub.state.len")
+		wantLoss(t, "a cycle", stubErr(&ring{}, blank, func(r **ring) { (*r).next = *r }),
+			"stub.calls")
+		wantLoss(t, "a sync.Map", stubErr(&sync.Map{}, blank, func(m **sync.Map) { (*m).Store(1, 1) }),
+			"stub.calls, stub.state")
+		wantLoss(t, "a file", stubErr(os.Stdin, blank, func(**os.File) {}), "stub.calls, stub.state")
 	}
 }
 
-func TestDrainedStateMayLeaveDataBehind(t *testing.T) {
-	type queue struct{ jobs, scratch []int }
-	snapshot := "1"
-	h := &holder[queue]{snapshot: &snapshot}
-	source := Of(h)
-	h.state = queue{[]int{1}, []int{1}}
-	wantLoss(t, "filled", afterWrite(source), "")
-	snapshot = ""
-	wantLoss(t, "a dropped error", snapshotErr(source), "holder.state.jobs, holder.state.scratch")
-	h.state.jobs = nil
+// queue has a Snapshot that drops the error of a NaN.
+type queue struct {
+	jobs    []float64
+	history []int
+	polls   int
+}
+
+func (q *queue) Snapshot() []byte   { b, _ := json.Marshal(q.jobs); return b }
+func (*queue) Restore([]byte) error { return nil }
+
+func TestBlankSnapshotIsJudgedByWhatSnapshotWrites(t *testing.T) {
+	q := &queue{}
+	source := Of(q)
+	q.history, q.polls = []int{1}, 1
+	wantLoss(t, "never filled", afterWrite(source), "")
+	q.jobs = []float64{math.NaN()}
+	wantLoss(t, "a dropped error", snapshotErr(source), "queue.jobs")
+	q.jobs = q.jobs[:0]
 	wantLoss(t, "drained", snapshotErr(source), "")
 }
 
@@ -197,40 +214,95 @@ func TestMemoryIsReadUnderTheMachinesMutexes(t *testing.T) {
 		Unlock()
 	}{"its own": &s.mu, "a pointer": s.shared} {
 		mutex.Lock()
-		if source.ShouldProbe(true) {
+		if source.ShouldProbe(1) {
 			t.Errorf("the memory was read without %s", name)
 		}
 		mutex.Unlock()
+		if !source.ShouldProbe(busyPause + 1) {
+			t.Errorf("the memory is not read after %s was unlocked", name)
+		}
 	}
-	wantLoss(t, "unlocked", afterWrite(source), "shop.lastID")
 }
 
 // Each write pays for the check only while it can still find something.
 func TestCheckSettles(t *testing.T) {
-	snapshot := "1"
-	h := &holder[[]int]{snapshot: &snapshot}
+	h := &stub[[]int]{snapshot: "1"}
 	source := Of(h)
 	for range 2 {
 		h.state = append(h.state, 1)
 		wantLoss(t, "own format", afterWrite(source), "")
 	}
-	if allocs := testing.AllocsPerRun(10, func() { source.ShouldProbe(true) }); allocs > 0 {
+	if allocs := testing.AllocsPerRun(10, func() { source.ShouldProbe(1) }); allocs > 0 {
 		t.Errorf("%v allocations", allocs)
 	}
 }
 
-func TestMemoryIsReadOncePerBatch(t *testing.T) {
+func TestTwinThatCannotRestoreProvesNothing(t *testing.T) {
+	for name, twin := range map[string]func(){
+		"panics": func() { panic("no database") },
+		"exits":  runtime.Goexit,
+		"hangs":  func() { time.Sleep(time.Hour) },
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			m := methods{wholeShop(plainJSON).snapshot, func(*shop, []byte) error { twin(); return nil }}
+			s := newShop(name, m)
+			source, start := Of(s), time.Now()
+			sell(s)
+			wantLoss(t, name, afterWrite(source), "shop.sorted")
+			if took := time.Since(start); took > 2*twinTimeout {
+				t.Errorf("%s: the write has waited for %v", name, took)
+			}
+			time.Sleep(time.Hour)
+		})
+	}
+}
+
+// journal is a machine with a file.
+type journal struct {
+	Lines []string
+	file  *os.File
+	count int
+}
+
+var journalRestores atomic.Int32
+
+func (j *journal) Snapshot() []byte { return plainJSON.write(j) }
+
+func (j *journal) Restore(b []byte) error {
+	journalRestores.Add(1)
+	err := json.Unmarshal(b, j)
+	j.count = len(j.Lines)
+	return err
+}
+
+func TestNoTwinRestoresBesideAnOpenFile(t *testing.T) {
+	for file, lost := range map[*os.File]string{nil: "", os.Stderr: "", os.Stdin: "journal.count"} {
+		j := &journal{file: file}
+		source, before := Of(j), journalRestores.Load()
+		j.Lines, j.count = []string{"a"}, 1
+		wantLoss(t, "a journal", afterWrite(source), lost)
+		if isRestored := journalRestores.Load() > before; isRestored != (lost == "") {
+			t.Errorf("with the loss of %q, a twin is restored: %t", lost, isRestored)
+		}
+	}
+}
+
+// The race detector is the judge.
+func TestOtherGoroutinesMayUseTheMachine(t *testing.T) {
 	s := newShop("JSON", wholeShop(plainJSON))
+	var others sync.WaitGroup
+	others.Go(func() {
+		for range 1000 {
+			atomic.AddInt64(&s.hits, 0)
+			s.shared.Lock()
+			s.lastID += 0
+			s.shared.Unlock()
+		}
+	})
 	source := Of(s)
 	sell(s)
-	if !source.ShouldProbe(false) {
-		t.Error("the first write is not looked at")
-	}
-	wantLoss(t, "the first write", source.Probe(true), "")
-	s.lastID++
-	if source.ShouldProbe(false) || !source.ShouldProbe(true) {
-		t.Error("a later write is not looked at just at the end of its batch")
-	}
+	wantLoss(t, "a sale", afterWrite(source), "")
+	others.Wait()
 }
 
 func BenchmarkShouldProbe(b *testing.B) {

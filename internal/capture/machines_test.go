@@ -86,6 +86,7 @@ type shop struct {
 
 	kind   string // a setting, which selects the methods
 	lastID int
+	hits   int64
 	stock  map[string]order
 	sorted []string
 	cache  map[string]int `json:"-"`

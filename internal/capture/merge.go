@@ -60,9 +60,12 @@ func (s *Source) Restore(state []byte) error {
 	if s.loss == nil {
 		return s.machine.Restore(state)
 	}
-	m := s.beginRestore(false)
+	if twin := s.restoring.twin; twin != nil {
+		return s.restoreTwin(twin, state, false)
+	}
+	s.restoring = restoring{given: &tally{}}
 	_, _ = s.restoring.given.Write(state)
-	return m.Restore(state)
+	return s.machine.Restore(state)
 }
 
 // RestoreStream calls the RestoreStream of the machine, which must be a Streamer.
@@ -70,76 +73,70 @@ func (s *Source) RestoreStream(r io.Reader) error {
 	if s.loss == nil {
 		return s.streamer.RestoreStream(r)
 	}
-	m := s.beginRestore(true)
-	return m.(Streamer).RestoreStream(io.TeeReader(r, s.restoring.given))
-}
-
-func (s *Source) beginRestore(isStreamed bool) Machine {
-	s.restoring.given = &tally{}
-	s.restoring.isStreamed = isStreamed
-	if s.restoring.twin != nil {
-		return s.restoring.twin
+	if twin, ok := s.restoring.twin.(Streamer); ok {
+		return callTwin(s.restoring.given.size(), func() error { return twin.RestoreStream(r) })
 	}
-	return s.machine
+	s.restoring = restoring{given: &tally{}, isStreamed: true}
+	return s.streamer.RestoreStream(io.TeeReader(r, s.restoring.given))
 }
 
 // Replace calls restore, which must pass a snapshot to Restore or RestoreStream, perhaps through
 // wrappers. It may call it again, for a twin. It returns its error, or one that matches ErrMerged.
-func (s *Source) Replace(restore func() error) error {
+// isUsed says that the machine may no longer be in its initial state.
+func (s *Source) Replace(isUsed bool, restore func() error) error {
 	if s.loss == nil {
 		return restore()
 	}
-	hadData := s.hasData()
+	hadData := isUsed || s.startsWithEntries()
 	s.restoring = restoring{}
 	if err := restore(); err != nil || s.restoring.given == nil {
 		return err
 	}
 	given := *s.restoring.given
 	s.loss.isLarge = given.size() > maxProbeBytes
-	if given.size() > 0 {
-		s.loss.noteFilled(memory.ReadContents(s.machine))
-	}
 	if !hadData || memory.HoldsResource(s.machine) {
 		return nil
 	}
 	if alive := s.alive.Load(); alive != nil {
 		alive.Detach()
 	}
-	kept, err := s.tallyOf(s.machine)
+	kept, err := s.unchecked(s.machine).tally(s.restoring.isStreamed)
 	if err != nil || kept == given {
 		return nil // the next snapshot reports an error
 	}
 	return s.compareWithTwin(restore, given, kept)
 }
 
-// hasData reports whether the machine has anything that Restore could keep. Of its initial
-// contents, only the entries of a map count, because the rest are settings.
-func (s *Source) hasData() bool {
-	now := memory.ReadContents(s.machine)
+// startsWithEntries reports whether the initial state has a map with entries, which a command may
+// have deleted. The rest of that state is taken to be settings.
+func (s *Source) startsWithEntries() bool {
 	isMap := func(s memory.Summary) bool { return s.Kind == reflect.Map }
-	hasEntries := slices.ContainsFunc(slices.Collect(maps.Values(now)), isMap)
-	return hasEntries || !maps.Equal(now, s.loss.initial)
+	return slices.ContainsFunc(slices.Collect(maps.Values(s.loss.initial)), isMap)
 }
 
-func (s *Source) tallyOf(m Machine) (t tally, err error) {
-	to := &Writer{To: Stoppable(&t, s.Stopping)}
-	err = s.unchecked(m).Begin(s.restoring.isStreamed).Write(to)
+func (s *Source) tally(mayStream bool) (t tally, err error) {
+	err = s.Begin(mayStream).Write(&Writer{To: Stoppable(&t, s.Stopping)})
 	return t, err
 }
 
 // compareWithTwin returns an error if the machine has kept what a twin does not have.
 func (s *Source) compareWithTwin(restore func() error, given, kept tally) error {
-	twin := memory.NewTwin(s.machine, s.loss.initial)
+	twin := s.twinForRestore()
 	if twin == nil {
 		return nil
 	}
 	s.restoring.twin = twin
-	err := restoreError(restore)
+	err := restore()
 	s.restoring.twin = nil
 	if err != nil {
 		return nil // the twin may lack something that Restore needs
 	}
-	fresh, err := s.tallyOf(twin)
+	var fresh tally
+	source, isStreamed := s.unchecked(twin), s.restoring.isStreamed
+	err = callTwin(given.size(), func() (err error) {
+		fresh, err = source.tally(isStreamed)
+		return err
+	})
 	if err != nil || fresh == kept || !s.isSteady(kept) {
 		return nil
 	}
@@ -161,8 +158,9 @@ func (s *Source) compareWithTwin(restore func() error, given, kept tally) error 
 
 // isSteady reports whether further captures of the machine all have the same tally.
 func (s *Source) isSteady(first tally) bool {
+	source := s.unchecked(s.machine)
 	for range min(maxRepeats, 1+repeatBytes/(first.size()+1)) {
-		if again, err := s.tallyOf(s.machine); err != nil || again != first {
+		if again, err := source.tally(s.restoring.isStreamed); err != nil || again != first {
 			return false
 		}
 	}

@@ -16,8 +16,10 @@ func merging(f format) methods {
 }
 
 // replace restores a snapshot as a replica does.
-func replace(s *Source, snapshot []byte) error {
-	return s.Replace(func() error {
+func replace(s *Source, snapshot []byte) error { return replaceIn(s, true, snapshot) }
+
+func replaceIn(s *Source, isUsed bool, snapshot []byte) error {
+	return s.Replace(isUsed, func() error {
 		if s.Streamer() != nil {
 			return s.RestoreStream(bytes.NewReader(snapshot))
 		}
@@ -72,7 +74,7 @@ func TestRestoreThatKeepsOldStateFails(t *testing.T) {
 func TestDeletedKeyOfTheInitialStateDoesNotReturn(t *testing.T) {
 	snapshot := withOrders(newShop("JSON", wholeShop(plainJSON)), "a").Snapshot()
 	restarted := withOrders(newShop("merging", merging(plainJSON)), "admin")
-	wantMerge(t, "merging", replace(Of(restarted), snapshot), "shop.Orders")
+	wantMerge(t, "merging", replaceIn(Of(restarted), false, snapshot), "shop.Orders")
 }
 
 func TestMergeIsFoundInTheSnapshotOfAnotherVersion(t *testing.T) {

@@ -11,46 +11,51 @@ import (
 // maxProbeBytes is the largest state that is probed.
 const maxProbeBytes = 1 << 20
 
-// firstWrites ends the wait for data in a machine whose memory never shows any.
-const firstWrites = 1000
-
-// ShouldProbe follows each write, and reports whether that has given Probe something to check. It
-// looks only at the last write of a batch, except while it waits for the first snapshot with data,
-// which the rest of the batch may drain.
-func (s *Source) ShouldProbe(endsBatch bool) bool {
+// ShouldProbe follows each batch of writes, and reports whether Probe has something to check.
+func (s *Source) ShouldProbe(writes int) bool {
 	l := s.loss
-	if l == nil || l.isSettled || l.isLarge {
+	if l == nil {
+		return s.extension != nil
+	}
+	l.hasWrites = true
+	if l.isSettled || l.isLarge {
 		return false
 	}
-	l.pause--
-	l.writes++
-	awaitsData := len(l.isEncoded) == 0 && l.writes <= firstWrites
-	if l.pause >= 0 || !endsBatch && !awaitsData {
-		return false
-	}
-	return s.alive.Load() == nil && l.hasQuestions(s.machine)
+	l.pause -= writes
+	return l.pause < 0 && s.alive.Load() == nil && l.hasQuestions(s.machine)
 }
 
 // Probe captures the state only to check it, and returns nil or an error that matches ErrLoss. Any
 // other failure is left for the next snapshot to report.
 func (s *Source) Probe(mayStream bool) error {
-	var snapshot bytes.Buffer
-	limited := &Writer{To: &limitedWriter{&snapshot, maxProbeBytes}}
-	if s.unchecked(s.machine).Begin(mayStream).Write(limited) != nil {
+	if s.extension != nil {
+		return s.extension.check()
+	}
+	snapshot, err := s.unchecked(s.machine).smallSnapshot(mayStream)
+	if err != nil {
 		s.loss.isLarge = true
 		return nil
 	}
-	return s.loss.check(s, snapshot.Bytes(), mayStream)
+	return s.loss.check(s, snapshot, mayStream)
 }
 
 // checkBeforeCapture returns the error of a capture whose bytes come later, when the machine's
 // memory has changed.
 func (s *Source) checkBeforeCapture(mayStream bool) error {
-	l := s.loss
-	if l.isSettled || l.isLarge || !l.hasQuestions(s.machine) {
+	switch l := s.loss; {
+	case l == nil && s.extension == nil:
+		return nil
+	case l != nil && (l.isSettled || l.isLarge || !l.hasQuestions(s.machine)):
 		return l.omission
 	}
 	return s.Probe(mayStream)
+}
+
+// smallSnapshot returns the state, unless that has more than maxProbeBytes.
+func (s *Source) smallSnapshot(mayStream bool) ([]byte, error) {
+	var snapshot bytes.Buffer
+	err := s.Begin(mayStream).Write(&Writer{To: &limitedWriter{&snapshot, maxProbeBytes}})
+	return snapshot.Bytes(), err
 }
 
 // limitedWriter fails once it has got too many bytes.
@@ -60,7 +65,8 @@ type limitedWriter struct {
 }
 
 func (w *limitedWriter) Write(b []byte) (int, error) {
-	if w.left -= len(b); w.left < 0 {
+	w.left -= len(b)
+	if w.left < 0 {
 		return 0, io.ErrShortWrite
 	}
 	return w.to.Write(b)

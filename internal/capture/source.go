@@ -68,6 +68,7 @@ type Source struct {
 	wrapped  *Source
 
 	loss      *lossCheck // nil if the machine is ours
+	extension *extension // nil unless it is ours, but has a user's fields
 	restoring restoring
 
 	alive   atomic.Pointer[State] // nil if the machine is ours
@@ -88,10 +89,15 @@ func Of(m Machine) *Source {
 func (s *Source) Bind(m Machine) {
 	isOther := reflect.TypeOf(m) != reflect.TypeOf(s.machine)
 	s.bindMethods(m)
-	if s.isOurs {
-		s.loss = nil
-	} else if isOther {
+	if !isOther {
+		return
+	}
+	s.loss = nil
+	s.extension = nil
+	if !s.isOurs {
 		s.loss = newLossCheck(m, s.capturer != nil || s.streamer != nil)
+	} else if s.wrapped == nil {
+		s.extension = extensionOf(m)
 	}
 }
 
@@ -153,7 +159,7 @@ func (s *Source) Blocked() time.Duration { return time.Duration(s.blocked.Load()
 func (s *Source) Begin(mayStream bool) *State {
 	return s.begin(func(c *State) {
 		streams := mayStream && s.streamer != nil
-		if s.loss != nil && (streams || s.capturer != nil) {
+		if streams || s.capturer != nil {
 			c.err = s.checkBeforeCapture(mayStream)
 		}
 		switch {

@@ -139,7 +139,9 @@ type Service[C, R any] struct {
 	// Digest detects a client that reuses a msg_id for another command. It must be the same on all
 	// nodes. The default is a hash of the command's JSON without the fields that are zero. It
 	// ignores white space, escapes and the order of fields, but distinguishes 1.5 from 1.50 in a
-	// json.RawMessage. Digest must not panic: every node would stop at the same command.
+	// json.RawMessage. With the default and a Decode of your own, such a command gets error 13
+	// instead of 12, because it may be a retry. Digest must not panic: every node would stop at the
+	// same command.
 	Digest func(C) uint64
 }
 

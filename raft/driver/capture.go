@@ -114,11 +114,14 @@ func (r *Replica[C, R]) tryCapture(now func() time.Duration) *capture.State {
 	return state
 }
 
-// probeSnapshot follows each entry. It reports a Snapshot that omits state as soon as the state
-// shows that, because the first snapshot may be due only when the program is in production.
-func (r *Replica[C, R]) probeSnapshot(endsBatch bool) {
+// probeSnapshot follows each batch of entries. It reports a Snapshot that omits state as soon as
+// the state shows that, because the first snapshot may be due only in production.
+func (r *Replica[C, R]) probeSnapshot(entries int) {
 	source := r.captures.probed
-	if source == nil || !source.ShouldProbe(endsBatch) {
+	if source == nil || entries == 0 || r.ended() != nil {
+		return
+	}
+	if !source.ShouldProbe(entries) {
 		return
 	}
 	defer r.health.machine.enter(inSnapshot).leave()

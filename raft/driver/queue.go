@@ -195,9 +195,9 @@ func (r *Replica[C, R]) apply(t *task[C, R]) (err error) {
 		results = append(results, outcome)
 		r.queue.executed.Store(uint64(t.entries[i].Index))
 		r.queue.noteProgress()
-		r.probeSnapshot(i == len(t.entries)-1)
 		r.captureHashes()
 	}
+	r.probeSnapshot(len(results))
 	for _, req := range t.replies {
 		var outcome executed[R]
 		switch {

@@ -294,7 +294,7 @@ type gated struct {
 }
 
 func (g *gated) Apply(raft.Index, int) int { <-g.gate; return 0 }
-func (g *gated) Restore([]byte) error      { <-g.gate; return nil }
+func (g *gated) Restore(b []byte) error    { <-g.gate; return g.counter.Restore(b) }
 
 func TestCommandIsForwardedOnceAndWithoutTheMachine(t *testing.T) {
 	f := newStepped(t, following(0, false), &disk{}, &counter{})

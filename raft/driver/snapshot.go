@@ -67,7 +67,7 @@ func (r *Replica[C, R]) restoreState(s raft.Snapshot, node raft.NodeID) error {
 		}
 	}
 	source := r.source()
-	return source.Innermost().Replace(func() error {
+	return source.Innermost().Replace(r.Node != nil, func() error {
 		if r.stored == nil || s.Stored == nil && s.Size() > 0 {
 			return source.Restore(bytes.Clone(s.State)) // which may keep the bytes, and change them
 		}

@@ -22,6 +22,15 @@ type Part struct {
 	Parent    *Part
 }
 
+// IsLeaf reports whether a part has no parts of its own. A machine's own methods for an encoder
+// do not hide its fields.
+func (p *Part) IsLeaf() bool {
+	if p.Parent == nil {
+		return p.Value.Kind() != reflect.Struct
+	}
+	return !hasFields(p.Value.Type())
+}
+
 // isWithin reports whether the part, which may be nil, or one that encloses it has a type.
 func (p *Part) isWithin(t reflect.Type) bool {
 	return p != nil && (p.Value.Type() == t || p.Parent.isWithin(t))
@@ -54,7 +63,7 @@ func (r *reader) add(p *Part) {
 		return // a list or a tree is read only at its first level
 	}
 	r.parts = append(r.parts, p)
-	if !hasFields(p.Value.Type()) && (p.Parent != nil || p.Value.Kind() != reflect.Struct) {
+	if p.IsLeaf() {
 		return
 	}
 	for f, value := range fieldsOf(p.Value) {
@@ -71,7 +80,7 @@ func (r *reader) add(p *Part) {
 
 // lockAttempts outlasts a mutex that is merely popular. To wait for one could deadlock, because the
 // reader does not know in which order the program takes them.
-const lockAttempts = 1000
+const lockAttempts = 100
 
 func (r *reader) lock(mutex reflect.Value) {
 	if !mutex.IsValid() || slices.Contains(r.held, mutex.Addr().Interface()) {
@@ -129,60 +138,4 @@ func follow(v reflect.Value) reflect.Value {
 	addressable := reflect.New(v.Type()).Elem()
 	addressable.Set(v)
 	return addressable
-}
-
-// Summary is what the checks know of a part that has no fields. It is zero if the part is empty.
-type Summary struct {
-	Kind   reflect.Kind
-	Length int // of a map or a slice
-	scalar any // a copy of any other value, if that can be compared
-}
-
-// maxScalarBytes keeps a large array from being copied.
-const maxScalarBytes = 1 << 10
-
-func summarize(v reflect.Value) Summary {
-	switch {
-	case IsCollection(v.Kind()) && v.Len() > 0:
-		return Summary{Kind: v.Kind(), Length: v.Len()}
-	case IsCollection(v.Kind()), v.IsZero():
-		return Summary{}
-	case v.Type().Size() <= maxScalarBytes && v.Comparable() && v.Equal(v): // as NaN is not
-		return Summary{Kind: v.Kind(), scalar: v.Interface()}
-	}
-	return Summary{Kind: v.Kind()}
-}
-
-// Contents has the summaries of a machine's parts that are not empty, by their paths.
-type Contents map[string]Summary
-
-// ContentsOf returns the contents of the parts of a machine.
-func ContentsOf(parts []*Part) Contents {
-	c := Contents{}
-	for _, p := range parts {
-		if hasFields(p.Value.Type()) {
-			continue
-		}
-		if s := summarize(p.Value); s != (Summary{}) {
-			c[p.Path] = s
-		}
-	}
-	return c
-}
-
-// ReadContents returns the contents of a machine, or nil if its memory cannot be read now.
-func ReadContents(m any) (c Contents) {
-	Read(m, func(parts []*Part) { c = ContentsOf(parts) })
-	return c
-}
-
-// ChangedFrom returns those of the contents that differ from earlier ones.
-func (c Contents) ChangedFrom(earlier Contents) Contents {
-	changed := Contents{}
-	for path, s := range c {
-		if s != earlier[path] {
-			changed[path] = s
-		}
-	}
-	return changed
 }

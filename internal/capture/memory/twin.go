@@ -1,7 +1,6 @@
 package memory
 
 import (
-	"io"
 	"reflect"
 	"slices"
 )
@@ -27,20 +26,33 @@ func NewTwin[M any](m M, initial Contents) (twin M) {
 	return twin
 }
 
-// HoldsResource reports whether a machine has something to close, such as a database. The Restore
-// of a twin could then replace the files that the running machine has open.
-func HoldsResource(m any) (holds bool) {
-	isCloser := func(t reflect.Type) bool {
-		return reflect.PointerTo(t).Implements(reflect.TypeFor[io.Closer]()) ||
-			t.Implements(reflect.TypeFor[io.Closer]())
+// Fill gives a value to the part of a twin at a path, if that is a collection or a scalar.
+func Fill(twin any, path string) {
+	Read(twin, func(parts []*Part) {
+		if i := slices.IndexFunc(parts, func(p *Part) bool { return p.Path == path }); i >= 0 {
+			fill(parts[i].Value)
+		}
+	})
+}
+
+func fill(v reflect.Value) {
+	switch {
+	case v.Kind() == reflect.Map:
+		if v.IsNil() { // in an array
+			v.Set(reflect.MakeMap(v.Type()))
+		}
+		v.SetMapIndex(reflect.Zero(v.Type().Key()), reflect.Zero(v.Type().Elem()))
+	case v.Kind() == reflect.Slice:
+		v.Set(reflect.MakeSlice(v.Type(), 2, 2)) // so that a separator shows
+	case v.Kind() == reflect.Array && v.Len() > 0:
+		fill(v.Index(0))
+	case v.Kind() == reflect.String:
+		v.SetString("x")
+	case v.Kind() == reflect.Bool:
+		v.SetBool(true)
+	case v.CanInt(), v.CanUint(), v.CanFloat():
+		v.Set(reflect.ValueOf(1).Convert(v.Type()))
 	}
-	hasCloser := func(p *Part) bool {
-		t := p.Value.Type()
-		return isCloser(t) || t.Kind() == reflect.Struct &&
-			anyField(t, func(f reflect.StructField) bool { return isCloser(f.Type) })
-	}
-	Read(m, func(parts []*Part) { holds = slices.ContainsFunc(parts, hasCloser) })
-	return holds
 }
 
 type twinning struct {
@@ -62,7 +74,7 @@ func (t twinning) emptied(path string, v reflect.Value) reflect.Value {
 	case v.Kind() == reflect.Struct:
 		t.setFields(path, empty, follow(v))
 	case v.Kind() != reflect.Slice && v.Kind() != reflect.Array && summarize(v) == t.initial[path]:
-		empty.Set(v)
+		empty.Set(load(v))
 	}
 	return empty
 }
@@ -73,19 +85,19 @@ func (t twinning) setFields(path string, to, from reflect.Value) {
 		switch fieldPath := path + "." + f.Name; {
 		case t.isPart[fieldPath]:
 			field.Set(t.emptied(fieldPath, value))
-		case !value.IsZero() && (isExempt(f) || !isData(f.Type)):
-			field.Set(substitute(value))
+		case isLogger(f.Type) && f.Type.Kind() != reflect.Struct:
+			field.Set(value)
+		case isExempt(f) || !isData(f.Type):
+			field.Set(substitute(f.Type))
 		}
 	}
 }
 
 // substitute returns the twin's value for a tool or a cache: one that works, but has no effect on
-// the running machine. Where there is none, it is zero, and the twin's Restore may panic.
-func substitute(v reflect.Value) reflect.Value {
-	t := v.Type()
+// the running machine. Where there is none, it is zero, and the twin's Restore may panic. It does
+// not read the field, which other goroutines may be using.
+func substitute(t reflect.Type) reflect.Value {
 	switch {
-	case isLogger(t):
-		return v
 	case t.Kind() == reflect.Map:
 		return reflect.MakeMap(t)
 	case t.Kind() == reflect.Chan:

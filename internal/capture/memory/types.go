@@ -40,8 +40,10 @@ func mayBeState(owner reflect.Type, f reflect.StructField, value reflect.Value) 
 
 // isExempt reports whether the declaration of a field says that it holds no state.
 func isExempt(f reflect.StructField) bool {
-	return f.Tag.Get("json") == "-" || f.Name == "_" || isTool(f.Type)
+	return isTagged(f) || f.Name == "_" || isTool(f.Type)
 }
+
+func isTagged(f reflect.StructField) bool { return f.Tag.Get("json") == "-" }
 
 // isOmitted reports whether encoding/json and encoding/gob silently leave a field out.
 func isOmitted(f reflect.StructField) bool {
@@ -49,10 +51,13 @@ func isOmitted(f reflect.StructField) bool {
 	return !f.IsExported() && !isEmbeddedStruct
 }
 
-func isTool(t reflect.Type) bool {
-	from := pointee(t).PkgPath()
-	return from == "sync" || from == "sync/atomic" || isLogger(t)
-}
+var isTool = remembered(func(t reflect.Type) bool {
+	switch pointee(t).PkgPath() {
+	case "sync", "sync/atomic", "os":
+		return true
+	}
+	return isLogger(t)
+})
 
 func isLogger(t reflect.Type) bool {
 	return strings.HasSuffix(strings.ToLower(pointee(t).Name()), "logger")
@@ -69,13 +74,13 @@ func IsCollection(k reflect.Kind) bool { return k == reflect.Map || k == reflect
 // hasFields reports whether a type is a struct that the standard encoders write field by field.
 func hasFields(t reflect.Type) bool { return t.Kind() == reflect.Struct && !encodesItself(t) }
 
-func encodesItself(t reflect.Type) bool {
+var encodesItself = remembered(func(t reflect.Type) bool {
 	t = reflect.PointerTo(t)
 	return t.Implements(reflect.TypeFor[json.Marshaler]()) ||
 		t.Implements(reflect.TypeFor[encoding.TextMarshaler]()) ||
 		t.Implements(reflect.TypeFor[encoding.BinaryMarshaler]()) ||
 		t.Implements(reflect.TypeFor[gob.GobEncoder]())
-}
+})
 
 // isData reports whether a type leads to no channel, function or interface with methods.
 var isData = remembered(func(t reflect.Type) bool {

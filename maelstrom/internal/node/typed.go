@@ -39,7 +39,8 @@ func serviceOf[C, R any](typed service.Service[C, R], shortcuts Shortcuts) Servi
 		opType:  typeOf[C](),
 		results: newResults(typeOf[R](), typed.Reply != nil, shortcuts),
 
-		checkFields: shortcuts.CheckFields,
+		checkFields:      shortcuts.CheckFields,
+		retriesMayDiffer: typed.Decode != nil && typed.Digest == nil && !shortcuts.StableDecode,
 	}
 	if typed.New != nil {
 		s.newState = func() state { return stateOf(typed.New()) }

@@ -44,7 +44,8 @@ const shuffles = 3
 // if a retry gets another reply, because of Decode, Digest or Reply. The test still passes. Decode
 // always sees the real clock, and Check does not wait for it to advance, so it usually misses a
 // command's time if that is rounded to seconds. To imitate a late retry, Check moves the request's
-// Unix times and RFC 3339 times into the past, so it misses a time limit in another form.
+// Unix times and RFC 3339 times into the past, so it misses a time limit in another form. It
+// mistakes a fixed earliest date within the last year for a time limit.
 func Check[C, R any](t *testing.T, s service.Service[C, R], requests ...string) {
 	t.Helper()
 	if err := check(t, s, requests); err != nil {
