@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"log/slog"
 	"os"
 	"strings"
 	"sync/atomic"
@@ -130,4 +131,21 @@ func restoreDatabase[F any](file F) error {
 func TestMachineWithAResourceHasNoTwin(t *testing.T) {
 	wantMerge(t, "a file", restoreDatabase(os.Stdin), "")
 	wantMerge(t, "no file", restoreDatabase("name"), "database.writes")
+}
+
+// adapter is a machine whose state is in a struct that the rest of the program also uses.
+type adapter struct {
+	shop *shop
+	log  *slog.Logger
+}
+
+func (a *adapter) Snapshot() []byte       { return a.shop.Snapshot() }
+func (a *adapter) Restore(b []byte) error { return a.shop.Restore(b) }
+
+func TestMergeIsFoundBehindAnAdapter(t *testing.T) {
+	snapshot := withOrders(newShop("JSON", wholeShop(plainJSON)), "b").Snapshot()
+	a := &adapter{newShop("merging", merging(plainJSON)), slog.Default()}
+	source := Of(a)
+	withOrders(a.shop, "a")
+	wantMerge(t, "an adapter", replace(source, snapshot), "adapter.shop.Orders")
 }

@@ -1,7 +1,6 @@
 package memory
 
 import (
-	"io"
 	"os"
 	"reflect"
 	"sync"
@@ -11,8 +10,7 @@ import (
 
 // HoldsResource reports whether a machine has something to close, such as a database.
 func HoldsResource(m any) bool {
-	_, isCloser := m.(io.Closer)
-	return isCloser || len(fieldsWhere(m, isResource)) > 0
+	return isCloser(reflect.TypeOf(m)) || len(fieldsWhere(m, isResource)) > 0
 }
 
 // Stores returns the paths of a machine's resources, and of its sync.Maps that have entries.
@@ -26,7 +24,7 @@ func isResource(f reflect.StructField, v reflect.Value) bool {
 	if v.Kind() != reflect.Pointer && v.Kind() != reflect.Interface {
 		v = v.Addr()
 	}
-	if isLogger(f.Type) || !v.Type().Implements(reflect.TypeFor[io.Closer]()) || v.IsNil() {
+	if isLogger(f.Type) || !isCloser(v.Type()) || v.IsNil() {
 		return false
 	}
 	return v.Interface() != os.Stdout && v.Interface() != os.Stderr

@@ -4,6 +4,7 @@ import (
 	"encoding"
 	"encoding/gob"
 	"encoding/json"
+	"io"
 	"reflect"
 	"strings"
 	"sync"
@@ -20,7 +21,8 @@ func mayBeState(owner reflect.Type, f reflect.StructField, value reflect.Value) 
 	if t.Kind() == reflect.Interface && !value.IsNil() {
 		t = value.Elem().Type()
 	}
-	if isTool(t) {
+	isForeign := pointee(t).PkgPath() != owner.PkgPath()
+	if isTool(t) || isForeign && isCloser(t) { // a database has goroutines of its own
 		return false
 	}
 	if isData(t) {
@@ -34,9 +36,14 @@ func mayBeState(owner reflect.Type, f reflect.StructField, value reflect.Value) 
 	}
 	// A struct with tools may be the rest of the program, which other goroutines use. It belongs to
 	// the machine if it is nested or exported, or if the machine is only an adapter for it.
-	isNested := t.Kind() == reflect.Struct && t.PkgPath() == owner.PkgPath()
-	return isNested || !isOmitted(f) || owner.NumField() == 1
+	isNested := t.Kind() == reflect.Struct && !isForeign
+	isAlone := !anyField(owner, func(other reflect.StructField) bool {
+		return other.Name != f.Name && !isExempt(other)
+	})
+	return isNested || !isOmitted(f) || isAlone
 }
+
+func isCloser(t reflect.Type) bool { return t.Implements(reflect.TypeFor[io.Closer]()) }
 
 // isExempt reports whether the declaration of a field says that it holds no state.
 func isExempt(f reflect.StructField) bool {
