@@ -6,6 +6,7 @@ import (
 	"errors"
 	"log/slog"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -104,6 +105,30 @@ func TestOmissionIsReportedAtTheFirstWrite(t *testing.T) {
 		if err := d.SnapshotErr(); errors.Is(err, driver.ErrSnapshot) != isReported {
 			t.Errorf("with SnapshotEntries %d, got %v", entries, err)
 		}
+	}
+}
+
+// fragile is a machine whose Apply panics at the second order.
+type fragile struct {
+	orders
+	snapshots *atomic.Int32 `json:"-"`
+}
+
+func (f *fragile) Snapshot() []byte { f.snapshots.Add(1); return []byte("state") }
+
+func (f *fragile) Apply(index raft.Index, item int) int {
+	if f.orders.Apply(index, item) == 2 {
+		panic("the second order")
+	}
+	return 0
+}
+
+func TestFailedMachineIsNotProbed(t *testing.T) {
+	machine := &fragile{orders{Items: map[int]int{}}, new(atomic.Int32)}
+	f := newStepped(t, following(0, false), &disk{}, machine)
+	err := f.try(committing(0, 1, 1))
+	if !errors.Is(err, driver.ErrPanic) || machine.snapshots.Load() > 0 {
+		t.Errorf("%d snapshots after %v", machine.snapshots.Load(), err)
 	}
 }
 

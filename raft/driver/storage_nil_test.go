@@ -63,6 +63,10 @@ func TestNodeWithoutAStorageAddsNoPeer(t *testing.T) {
 				t.Errorf("%s: got %v", kind, err)
 			}
 		}
+		removal := raft.Change{Kind: raft.Remove, Nodes: []raft.NodeID{"b"}}
+		if err := d.Change(t.Context(), removal); refusesStorage(err) {
+			t.Errorf("a removal: %v", err)
+		}
 		same := raft.Change{Kind: raft.Replace, Nodes: alone.Members}
 		if err := d.Change(t.Context(), same); err != nil {
 			t.Errorf("a change without a peer: %v", err)

@@ -2,6 +2,7 @@ package session_test
 
 import (
 	"errors"
+	"io"
 	"log/slog"
 	"testing"
 
@@ -52,4 +53,25 @@ func TestDriverSetsSeen(t *testing.T) {
 	}
 	want(49, session.Result[int]{Status: session.Executed, Result: 50})
 	want(0, session.Result[int]{Status: session.Forgotten})
+}
+
+func TestCommandThatDoesNotDecodeIsRefusedForThat(t *testing.T) {
+	type command = session.Command[int]
+	machine, _ := session.New(&counter{}, nil, session.Limits{})
+	node, err := driver.Start(driver.Options[command, session.Result[int]]{
+		Settings: raft.Settings{ID: "a", Members: []raft.NodeID{"a"}},
+		Machine:  machine, Log: slog.New(slog.DiscardHandler),
+		Codec: driver.Codec[command]{
+			Encode: func(command) ([]byte, error) { return []byte("{}"), nil },
+			Decode: func([]byte) (command, error) { return command{Client: "c"}, io.EOF },
+		},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer node.Stop()
+	_, err = node.Apply(t.Context(), command{Client: "c"})
+	if !errors.Is(err, driver.ErrUnreadable) || errors.Is(err, raft.ErrUnknown) {
+		t.Errorf("got %v", err)
+	}
 }

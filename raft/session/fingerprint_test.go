@@ -38,3 +38,11 @@ func TestCommandWithoutJSONHasAFingerprint(t *testing.T) {
 		t.Error("it is not 0")
 	}
 }
+
+func TestOnlyTheDigestTellsCommandsApartIfThereIsOne(t *testing.T) {
+	m, _ := New(echo{}, func(string) uint64 { return 1 }, Limits{})
+	m.Apply(1, command("alice", 1, 0, "at noon"))
+	if got := m.Apply(2, command("alice", 1, 0, "a second later")); got.Status != Executed {
+		t.Errorf("the retry gets %v", got)
+	}
+}

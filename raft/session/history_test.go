@@ -207,3 +207,39 @@ func TestIDSetActsLikeASet(t *testing.T) {
 		}
 	})
 }
+
+func TestIDSetIsExactForItsHighestIDs(t *testing.T) {
+	var set idSet
+	ids := counted(3*maxSpans, 10, 2)
+	for _, id := range ids {
+		set.add(id)
+	}
+	for _, id := range ids[len(ids)-maxSpans+2:] {
+		if !set.contains(id) || set.mayContain(id-1) {
+			t.Errorf("%+v is not exact at %d", set, id)
+		}
+	}
+}
+
+func TestEstimateOfAClientThatCountsFromZero(t *testing.T) {
+	s := newServer(t, 40)
+	s.evict()
+	for _, id := range counted(30, 0, 1) {
+		s.write("alice", id)
+	}
+	var shared bytes.Buffer
+	_ = s.CaptureShared()(&shared)
+	s.restore(shared.Bytes())
+	if !s.write("alice", 30) {
+		t.Error("a new request is refused")
+	}
+}
+
+func TestUnnamedClientsNeedNoNote(t *testing.T) {
+	s := newServer(t, 2)
+	s.restore(s.Snapshot())
+	s.evict()
+	if got := s.Snapshot()[0]; got != version {
+		t.Errorf("the snapshot has the version %d", got)
+	}
+}

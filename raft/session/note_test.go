@@ -69,3 +69,10 @@ func FuzzNote(f *testing.F) {
 		s.restore(s.Snapshot())
 	})
 }
+
+func TestEmptyTableHasNoNote(t *testing.T) {
+	empty := newOldTable[sized]()
+	if table, _, err := empty.takeNote(); table != empty || err != nil {
+		t.Errorf("got %v, %v", table, err)
+	}
+}

@@ -46,7 +46,7 @@ func (c comparison) same(a, b reflect.Value) bool {
 
 func (c comparison) sameTargets(a, b reflect.Value) bool {
 	pair := pointerPair{a.Pointer(), b.Pointer(), a.Type()}
-	if pair.a == pair.b || c[pair] {
+	if c[pair] {
 		return true
 	}
 	c[pair] = true
