@@ -51,26 +51,31 @@ func (l *lossCheck) checkBlank(s *Source, mayStream bool) error {
 	if l.coverage.isStub {
 		lost = append(lost, stores...)
 	}
-	return lossError("the snapshot is empty", lost, "export it and let Snapshot return it")
+	return lossError("the snapshot is empty", lost,
+		"let Snapshot write it, and panic at an error")
 }
 
 // findCoverage has Snapshot called on a twin for each part.
 func (s *Source) findCoverage(leaves []*memory.Part, mayStream bool) *coverage {
-	startsBlank, err := s.twinIsBlank("", mayStream)
+	startsBlank, err := s.twinIsBlank("", false, mayStream)
 	if err != nil {
 		return &coverage{}
 	}
-	c := &coverage{isWritten: map[string]bool{}}
+	c := &coverage{isStub: startsBlank, isWritten: map[string]bool{}}
 	for _, p := range leaves {
-		staysBlank, err := s.twinIsBlank(p.Path, mayStream)
-		if errors.Is(err, errHangs) {
-			return &coverage{}
-		}
-		if !staysBlank { // also a panic shows that Snapshot has read the part
-			c.isWritten[p.Path] = true
+		// A Snapshot may skip zero elements. It is no stub, but its blank snapshot proves nothing.
+		for _, isDeep := range []bool{false, true} {
+			staysBlank, err := s.twinIsBlank(p.Path, isDeep, mayStream)
+			if errors.Is(err, errHangs) {
+				return &coverage{}
+			}
+			if !staysBlank { // also a panic shows that Snapshot has read the part
+				c.isStub = false
+				c.isWritten[p.Path] = !isDeep
+				break
+			}
 		}
 	}
-	c.isStub = startsBlank && len(c.isWritten) == 0
 	return c
 }
 

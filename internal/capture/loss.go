@@ -19,6 +19,8 @@ import (
 //   - The snapshot is blank although the machine has data. Snapshot is a stub, has dropped an
 //     error, or has marshaled a struct without exported fields.
 //
+// unrestored.go adds a third: Restore does nothing.
+//
 // A field that the machine's own code leaves out is taken to be no state. Correct machines have
 // many such fields, such as the index of the last command, and they look like a forgotten counter.
 
@@ -41,11 +43,12 @@ type lossCheck struct {
 	coverage  *coverage       // nil until a blank snapshot needs it
 	omission  error           // it lasts, because it is a fault of the program
 
-	isOff     bool // the machine is not checked at all
-	isSettled bool // no part is left that an encoder writes, or may write
-	isLarge   bool // too large for a probe
-	hasWrites bool
-	pause     int // the writes until the next look at the memory
+	isOff            bool // the machine is not checked at all
+	isSettled        bool // no part is left that an encoder writes, or may write
+	isLarge          bool // too large for a probe
+	hasWrites        bool
+	isRestoreChecked bool // see checkRestores
+	pause            int  // the writes until the next look at the memory
 }
 
 func newLossCheck(m Machine, serializesLater bool) *lossCheck {
@@ -68,10 +71,15 @@ func (l *lossCheck) check(s *Source, snapshot []byte, mayStream bool) error {
 		l.omission = l.checkOmissions(s, snapshot, mayStream)
 		l.isSettled = l.omission != nil
 	}
-	if !l.isOff && l.omission == nil && isBlank(snapshot) {
+	switch {
+	case l.isOff || l.omission != nil:
+		return l.omission
+	case isBlank(snapshot):
 		return l.checkBlank(s, mayStream)
+	case l.doubtsRestore():
+		return l.checkRestores(s, snapshot, mayStream)
 	}
-	return l.omission
+	return nil
 }
 
 // hasQuestions reports whether a part has changed of which too little is known.
@@ -105,10 +113,10 @@ func (l *lossCheck) unclassified(parts []*memory.Part) (open []*memory.Part) {
 
 // changedAmong returns those of some parts in which anything has changed.
 func (l *lossCheck) changedAmong(some, all []*memory.Part) []*memory.Part {
-	changed := memory.ContentsOf(all).ChangedFrom(l.initial)
+	now := memory.ContentsOf(all)
 	hasChanged := map[*memory.Part]bool{}
 	for _, p := range all {
-		if _, ok := changed[p.Path]; ok {
+		if now[p.Path] != l.initial[p.Path] {
 			for ; p != nil; p = p.Parent {
 				hasChanged[p] = true
 			}
@@ -153,6 +161,17 @@ func (l *lossCheck) omittedFrom(m Machine, initial memory.Contents) (paths map[s
 	return paths
 }
 
+// noteRebuilt records the fields that Restore has set in a twin. It may have called a constructor,
+// whose values do not count.
+func (l *lossCheck) noteRebuilt(twin Machine, before memory.Contents) {
+	isNotInitial := l.omittedFrom(twin, l.initial)
+	for path := range l.omittedFrom(twin, before) {
+		if isNotInitial[path] {
+			l.isRebuilt[path] = true
+		}
+	}
+}
+
 // checkOmissions returns an error if an encoder omits a field, unless a twin shows that Restore
 // rebuilds it. Without that proof, a tag costs the author less than lost data.
 func (l *lossCheck) checkOmissions(s *Source, snapshot []byte, mayStream bool) error {
@@ -164,16 +183,17 @@ func (l *lossCheck) checkOmissions(s *Source, snapshot []byte, mayStream bool) e
 		before := memory.ReadContents(twin)
 		// What Restore has set before a failure counts too.
 		if err := s.restoreTwin(twin, snapshot, mayStream); !errors.Is(err, errHangs) {
-			maps.Copy(l.isRebuilt, l.omittedFrom(twin, before))
+			l.noteRebuilt(twin, before)
 		}
 	}
-	return lossError("the snapshot omits unexported fields", l.notRebuilt(omitted), "export it")
+	return lossError("the snapshot omits unexported fields", l.notRebuilt(omitted),
+		"export it, or call its own Snapshot and Restore")
 }
 
 func lossError(cause string, lost []string, remedy string) error {
 	if len(lost) == 0 {
 		return nil
 	}
-	return fmt.Errorf("%s, so %w %s; if a field is state, %s, and otherwise tag it `json:\"-\"`",
+	return fmt.Errorf("%s, so %w %s; if a field is state, %s; if it is not, tag it `json:\"-\"`",
 		cause, ErrLoss, strings.Join(lost, ", "), remedy)
 }

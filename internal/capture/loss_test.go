@@ -313,3 +313,52 @@ func BenchmarkShouldProbe(b *testing.B) {
 		_ = afterWrite(source)
 	}
 }
+
+// ticketing has defaults from a constructor, which its Restore calls too.
+type ticketing struct {
+	Tickets []int
+	nextID  int
+	isOpen  bool
+}
+
+func newTicketing() *ticketing        { return &ticketing{nextID: 1, isOpen: true} }
+func (m *ticketing) Snapshot() []byte { return plainJSON.write(m) }
+
+func (m *ticketing) Restore(b []byte) error {
+	*m = *newTicketing()
+	return json.Unmarshal(b, m)
+}
+
+func TestInitialValueIsNotRebuilt(t *testing.T) {
+	for lost, write := range map[string]func(*ticketing){
+		"ticketing.nextID": func(m *ticketing) { m.nextID++ },
+		"ticketing.isOpen": func(m *ticketing) { m.isOpen = false },
+	} {
+		m := newTicketing()
+		source := Of(m)
+		m.Tickets = []int{1}
+		write(m)
+		wantLoss(t, "a constructor", afterWrite(source), lost)
+	}
+}
+
+// flags writes only those that are set.
+type flags map[string]bool
+
+func (flags) Restore([]byte) error { return nil }
+
+func (f flags) Snapshot() (b []byte) {
+	for name, isSet := range f {
+		if isSet {
+			b = append(b, name+";"...)
+		}
+	}
+	return b
+}
+
+func TestSnapshotThatSkipsZeroElementsIsNoStub(t *testing.T) {
+	f := flags{}
+	source := Of(f)
+	f["a"] = false
+	wantLoss(t, "no flag is set", afterWrite(source), "")
+}

@@ -94,7 +94,7 @@ func (s *Source) Replace(isUsed bool, restore func() error) error {
 	}
 	given := *s.restoring.given
 	s.loss.isLarge = given.size() > maxProbeBytes
-	if !hadData || memory.HoldsResource(s.machine) {
+	if !hadData || s.twinForRestore() == nil {
 		return nil
 	}
 	if alive := s.alive.Load(); alive != nil {
@@ -137,7 +137,7 @@ func (s *Source) compareWithTwin(restore func() error, given, kept tally) error 
 		fresh, err = source.tally(isStreamed)
 		return err
 	})
-	if err != nil || fresh == kept || !s.isSteady(kept) {
+	if err != nil || fresh == kept || !s.isSteady(kept, isStreamed) {
 		return nil
 	}
 	// A twin that does not reproduce the snapshot may merely lack a setting. The proof is then a
@@ -157,10 +157,10 @@ func (s *Source) compareWithTwin(restore func() error, given, kept tally) error 
 }
 
 // isSteady reports whether further captures of the machine all have the same tally.
-func (s *Source) isSteady(first tally) bool {
+func (s *Source) isSteady(first tally, mayStream bool) bool {
 	source := s.unchecked(s.machine)
 	for range min(maxRepeats, 1+repeatBytes/(first.size()+1)) {
-		if again, err := source.tally(s.restoring.isStreamed); err != nil || again != first {
+		if again, err := source.tally(mayStream); err != nil || again != first {
 			return false
 		}
 	}

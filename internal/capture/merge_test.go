@@ -1,15 +1,19 @@
 package capture
 
 import (
+	"bufio"
 	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
+	"maps"
 	"os"
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 )
 
 func merging(f format) methods {
@@ -116,6 +120,7 @@ func TestDifferingBytesAloneAreNoMerge(t *testing.T) {
 type database[F any] struct {
 	file   F
 	writes int
+	name   string
 }
 
 func (d *database[F]) Snapshot() []byte   { return fmt.Append(nil, d.writes) }
@@ -128,9 +133,33 @@ func restoreDatabase[F any](file F) error {
 	return replace(source, []byte("0"))
 }
 
-func TestMachineWithAResourceHasNoTwin(t *testing.T) {
+func TestOnlyAWholeTwinIsRestored(t *testing.T) {
+	const kept = "database.writes"
+	wantMerge(t, "a name", restoreDatabase("name"), kept)
+	wantMerge(t, "no file", restoreDatabase((*os.File)(nil)), kept)
+	wantMerge(t, "stderr", restoreDatabase(io.Writer(os.Stderr)), kept)
 	wantMerge(t, "a file", restoreDatabase(os.Stdin), "")
-	wantMerge(t, "no file", restoreDatabase("name"), "database.writes")
+	wantMerge(t, "a tool", restoreDatabase(io.Writer(&bufio.Writer{})), "")
+	wantMerge(t, "callbacks", restoreDatabase([]func(){func() {}}), "")
+	wantMerge(t, "timers", restoreDatabase(map[int]*time.Timer{}), "")
+}
+
+// defaulted is a machine whose Restore adds the settings that an older snapshot lacks.
+type defaulted struct {
+	Values   map[string]int
+	defaults map[string]int
+}
+
+func (d *defaulted) Snapshot() []byte { return plainJSON.write(d) }
+
+func (d *defaulted) Restore(b []byte) error {
+	d.Values = maps.Clone(d.defaults)
+	return json.Unmarshal(b, d)
+}
+
+func TestTwinHasTheSettings(t *testing.T) {
+	source := Of(&defaulted{defaults: map[string]int{"new": 1}})
+	wantMerge(t, "defaults", replace(source, []byte(`{"Values":{"old":2}}`)), "")
 }
 
 // adapter is a machine whose state is in a struct that the rest of the program also uses.

@@ -45,10 +45,15 @@ func (s *Source) checkBeforeCapture(mayStream bool) error {
 	switch l := s.loss; {
 	case l == nil && s.extension == nil:
 		return nil
-	case l != nil && (l.isSettled || l.isLarge || !l.hasQuestions(s.machine)):
+	case l != nil && (l.isLarge || !l.needsSnapshot(s.machine)):
 		return l.omission
 	}
 	return s.Probe(mayStream)
+}
+
+// needsSnapshot reports whether the check can learn anything from a snapshot of the current state.
+func (l *lossCheck) needsSnapshot(m Machine) bool {
+	return l.doubtsRestore() || !l.isSettled && l.hasQuestions(m)
 }
 
 // smallSnapshot returns the state, unless that has more than maxProbeBytes.

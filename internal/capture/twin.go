@@ -37,12 +37,13 @@ func callTwin(size int64, call func() error) error {
 	}
 }
 
-// twinForRestore returns a twin whose Restore does no harm, or nil.
+// twinForRestore returns a twin whose Restore does no harm, or nil. One that lacks a tool could
+// replace the files that the machine has open, or panic in a goroutine of its own.
 func (s *Source) twinForRestore() Machine {
-	if memory.HoldsResource(s.machine) {
-		return nil // it could replace the files that the machine has open
+	if twin, fidelity := memory.NewTwin(s.machine, s.loss.initial); fidelity != memory.Lacking {
+		return twin
 	}
-	return memory.NewTwin(s.machine, s.loss.initial)
+	return nil
 }
 
 // restoreTwin gives a twin a snapshot.
@@ -57,14 +58,14 @@ func (s *Source) restoreTwin(twin Machine, snapshot []byte, mayStream bool) erro
 	})
 }
 
-// twinIsBlank reports whether a twin has a blank snapshot, once the part at a path has got a value.
-// The empty path leaves the twin empty.
-func (s *Source) twinIsBlank(path string, mayStream bool) (bool, error) {
-	twin := memory.NewTwin(s.machine, s.loss.initial)
+// twinIsBlank reports whether a twin has a blank snapshot, once memory.Fill has filled a part. The
+// empty path leaves the twin empty.
+func (s *Source) twinIsBlank(path string, isDeep, mayStream bool) (bool, error) {
+	twin, _ := memory.NewTwin(s.machine, s.loss.initial)
 	if twin == nil {
 		return false, errNoTwin
 	}
-	memory.Fill(twin, path)
+	memory.Fill(twin, path, isDeep)
 	source := s.unchecked(twin)
 	var snapshot []byte
 	err := callTwin(0, func() (err error) {

@@ -23,8 +23,9 @@
 //     take its place.
 //   - Restore: at the start, if there is a snapshot or a backup. On a running node, for each
 //     snapshot from the leader, and to undo a skipped command. The driver omits the call if both
-//     the snapshot and the state have zero bytes. If a check suspects a fault, it also calls
-//     Restore and Snapshot on a twin: an empty copy of the machine, which shares only its loggers.
+//     the snapshot and the state have zero bytes. The checks also call Restore and Snapshot on
+//     a twin: an empty copy of the machine, which shares only its loggers. Those calls run in
+//     goroutines of their own, for which the driver waits at least a second.
 //   - Known and Prepare: for each command, at the node where it is submitted. Prepare is called
 //     only for a command that is not known.
 //   - Skip: after Apply has panicked at an entry of Options.SkipEntries.
@@ -165,8 +166,8 @@
 //     method that would bypass the override; see [Optional]. (TestOptionalMethods,
 //     TestEmbeddingMachineKeepsItsState)
 //   - A Restore that keeps a part of the old state fails with [ErrRestore], if a twin shows that.
-//     A machine with a field that can be closed, or whose bytes vary in more than their order, is
-//     not checked. (TestMergingRestoreIsRefused)
+//     A machine is not checked if its bytes vary in more than their order, or if it has timers or
+//     refers to more than data and loggers. (TestMergingRestoreIsRefused)
 //   - [Driver.Backup] uses the same methods as a snapshot. (TestEmbeddingMachineKeepsItsState,
 //     TestStreamingIsOptIn)
 //   - [Driver.Hash] hashes the bytes of a backup, as they are after exactly the given entry.
@@ -196,8 +197,9 @@
 //     CaptureStream or the functions that they return. The node keeps its log, serves, and tries
 //     again as for a full storage. [Driver.SnapshotErr] has the cause, and the log has the first of
 //     a series. (TestFailedSnapshotKeepsTheLog, TestReplicaStoresNoFailedSnapshot)
-//   - A snapshot fails if encoding/json or encoding/gob omits an unexported field that has changed,
-//     and Restore does not rebuild it. It also fails if it is empty although the machine has data.
+//   - A snapshot fails if it is the plain output of encoding/json or encoding/gob, that omits an
+//     unexported field that has changed, and no twin shows that Restore rebuilds the field. It also
+//     fails if it is empty although the machine has data, or if Restore leaves a twin as it was.
 //     To see that, the driver reads the machine's fields while it holds the machine's mutexes, and
 //     skips the fields with the tag json:"-". It checks a state of up to 1 MiB after the write that
 //     sets the field, and a larger one at each call of Snapshot. A Capturer or a Streamer is

@@ -150,7 +150,7 @@ func (m *memory[R]) estimateHistory() {
 	for name, ids := range recentIDs {
 		client := m.history.find(name)
 		if lowest := slices.Min(ids); client != nil && lowest > 0 {
-			client.evicted = idSet{spans: []span{{0, lowest - 1}}, hasGaps: true}
+			client.evicted = idSet{[]span{{high: lowest - 1, hasGaps: true}}}
 		}
 	}
 }

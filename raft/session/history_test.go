@@ -243,3 +243,26 @@ func TestUnnamedClientsNeedNoNote(t *testing.T) {
 		t.Errorf("the snapshot has the version %d", got)
 	}
 }
+
+func TestSlowCounterBesideAFastOneIsNotRefused(t *testing.T) {
+	s := newServer(t, 10)
+	for n := range uint64(2000) {
+		id := 1e9 + 2*n
+		if n%10 == 0 {
+			id = n / 10
+		}
+		if !s.write("alice", id) {
+			t.Fatalf("the new request %d is refused", id)
+		}
+	}
+}
+
+func TestIDsBesideAnEstimateStayExact(t *testing.T) {
+	set := idSet{[]span{{low: 5, high: 9, hasGaps: true}}}
+	for _, id := range []uint64{10, 11, 4} {
+		set.add(id)
+	}
+	if !set.contains(4) || !set.contains(10) || set.contains(9) || len(set.spans) != 3 {
+		t.Errorf("got %+v", set)
+	}
+}

@@ -2,7 +2,7 @@ package memory
 
 import "reflect"
 
-// Omissions are the fields that have a value, and that a standard encoder leaves out.
+// Omissions are the fields that have changed, and that a standard encoder leaves out.
 type Omissions struct {
 	Paths  map[string]bool // such as shop.lastID, or shop.Orders[].price
 	Visits int             // the number of elements that the search has looked at
@@ -11,10 +11,10 @@ type Omissions struct {
 // FindOmissions searches the parts that an encoder writes, and all within them.
 func FindOmissions(parts []*Part, isEncoded map[string]bool, initial Contents) Omissions {
 	o := Omissions{Paths: map[string]bool{}}
-	changed := ContentsOf(parts).ChangedFrom(initial)
+	now := ContentsOf(parts)
 	for _, p := range parts {
 		isInside, isOmitted := PlaceOf(p, isEncoded)
-		switch _, hasChanged := changed[p.Path]; {
+		switch hasChanged := now[p.Path] != initial[p.Path]; {
 		case !isInside:
 		case isOmitted && hasChanged:
 			o.Paths[p.Path] = true

@@ -2,116 +2,145 @@ package memory
 
 import (
 	"reflect"
-	"slices"
+	"time"
 )
 
-// A twin is an empty machine of the same type as the running one, on which the checks try Restore.
+// A twin is a machine of the same type as the running one, with its settings but without its data.
 // A library has no constructor to call, and that of a service may work only once. So a twin is made
 // from the running machine's memory, and shares nothing with it but its loggers.
 
 // twinChannelCapacity lets the Restore of a twin send its notifications, which no one receives.
 const twinChannelCapacity = 1 << 10
 
-// NewTwin returns a twin, which keeps those numbers and strings that are as in the initial
-// contents, because they may be settings. It returns nil if the memory cannot be read now.
-func NewTwin[M any](m M, initial Contents) (twin M) {
+// Fidelity says how well a twin can stand for its machine.
+type Fidelity int
+
+const (
+	// Lacking twins miss something that the machine uses, such as a database or callbacks, or have
+	// timers, which would fire after the experiment.
+	Lacking Fidelity = iota
+	// Isolated twins have channels and functions that lead nowhere.
+	Isolated
+	// Exact twins have only data, mutexes and loggers.
+	Exact
+)
+
+// NewTwin returns a twin of a machine that had the initial contents, or nil if the memory cannot be
+// read now.
+func NewTwin[M any](m M, initial Contents) (twin M, fidelity Fidelity) {
 	Read(m, func(parts []*Part) {
-		t := twinning{initial, map[string]bool{}}
+		t := &twinning{initial, map[string]*Part{}, Exact}
 		for _, p := range parts {
-			t.isPart[p.Path] = true
+			t.parts[p.Path] = p
 		}
 		root := reflect.ValueOf(m)
 		twin, _ = t.emptied(typeName(root.Type()), root).Interface().(M)
-	})
-	return twin
-}
-
-// Fill gives a value to the part of a twin at a path, if that is a collection or a scalar.
-func Fill(twin any, path string) {
-	Read(twin, func(parts []*Part) {
-		if i := slices.IndexFunc(parts, func(p *Part) bool { return p.Path == path }); i >= 0 {
-			fill(parts[i].Value)
+		if !leadsTo(root.Type(), nil, isTimer) {
+			fidelity = t.fidelity
 		}
 	})
+	return twin, fidelity
 }
 
-func fill(v reflect.Value) {
-	switch {
-	case v.Kind() == reflect.Map:
-		if v.IsNil() { // in an array
-			v.Set(reflect.MakeMap(v.Type()))
-		}
-		v.SetMapIndex(reflect.Zero(v.Type().Key()), reflect.Zero(v.Type().Elem()))
-	case v.Kind() == reflect.Slice:
-		v.Set(reflect.MakeSlice(v.Type(), 2, 2)) // so that a separator shows
-	case v.Kind() == reflect.Array && v.Len() > 0:
-		fill(v.Index(0))
-	case v.Kind() == reflect.String:
-		v.SetString("x")
-	case v.Kind() == reflect.Bool:
-		v.SetBool(true)
-	case v.CanInt(), v.CanUint(), v.CanFloat():
-		v.Set(reflect.ValueOf(1).Convert(v.Type()))
-	}
+func isTimer(t reflect.Type) bool {
+	return t == reflect.TypeFor[time.Timer]() || t == reflect.TypeFor[time.Ticker]()
 }
 
 type twinning struct {
-	initial Contents
-	isPart  map[string]bool
+	initial  Contents
+	parts    map[string]*Part
+	fidelity Fidelity
 }
 
 // emptied returns the twin's value for the part at a path.
-func (t twinning) emptied(path string, v reflect.Value) reflect.Value {
+func (t *twinning) emptied(path string, v reflect.Value) reflect.Value {
 	empty := reflect.New(v.Type()).Elem()
-	switch {
-	case v.Kind() == reflect.Map:
-		empty.Set(reflect.MakeMap(v.Type()))
-	case v.Kind() == reflect.Interface:
+	switch v.Kind() {
+	case reflect.Map, reflect.Slice:
+		t.setCollection(path, empty, v)
+	case reflect.Interface:
 		empty.Set(t.emptied(path, v.Elem()))
-	case v.Kind() == reflect.Pointer:
+	case reflect.Pointer:
 		empty.Set(reflect.New(v.Type().Elem()))
 		empty.Elem().Set(t.emptied(path, v.Elem()))
-	case v.Kind() == reflect.Struct:
+	case reflect.Struct:
 		t.setFields(path, empty, follow(v))
-	case v.Kind() != reflect.Slice && v.Kind() != reflect.Array && summarize(v) == t.initial[path]:
-		empty.Set(load(v))
+	default:
+		initial := reflect.ValueOf(t.initial[path].scalar)
+		if initial.IsValid() && initial.Type() == v.Type() && isFlat(v.Type()) {
+			empty.Set(initial)
+		}
 	}
 	return empty
 }
 
-func (t twinning) setFields(path string, to, from reflect.Value) {
-	for f, value := range fieldsOf(from) {
-		field := open(to.FieldByIndex(f.Index))
-		switch fieldPath := path + "." + f.Name; {
-		case t.isPart[fieldPath]:
-			field.Set(t.emptied(fieldPath, value))
-		case isLogger(f.Type) && f.Type.Kind() != reflect.Struct:
-			field.Set(value)
-		case isExempt(f) || !isData(f.Type):
-			field.Set(substitute(f.Type))
+// setCollection copies an unexported collection that has kept its initial length, which is likely
+// to be a setting. It leaves any other empty.
+func (t *twinning) setCollection(path string, to, from reflect.Value) {
+	isSetting := t.parts[path].isOmitted && from.Len() > 0 && from.Len() == t.initial[path].Length
+	isCopied := isSetting && isFlat(from.Type().Elem())
+	if from.Kind() == reflect.Slice {
+		if isCopied {
+			to.Set(reflect.AppendSlice(to, from))
+		}
+		return
+	}
+	to.Set(reflect.MakeMap(from.Type()))
+	if isCopied {
+		for key, value := range from.Seq2() {
+			to.SetMapIndex(key, value)
 		}
 	}
 }
 
-// substitute returns the twin's value for a tool or a cache: one that works, but has no effect on
-// the running machine. Where there is none, it is zero, and the twin's Restore may panic. It does
-// not read the field, which other goroutines may be using.
-func substitute(t reflect.Type) reflect.Value {
-	switch {
-	case t.Kind() == reflect.Map:
-		return reflect.MakeMap(t)
-	case t.Kind() == reflect.Chan:
-		both := reflect.ChanOf(reflect.BothDir, t.Elem())
-		return reflect.MakeChan(both, twinChannelCapacity).Convert(t)
-	case t.Kind() == reflect.Func:
-		return reflect.MakeFunc(t, func([]reflect.Value) (results []reflect.Value) {
-			for i := range t.NumOut() {
-				results = append(results, reflect.Zero(t.Out(i)))
-			}
-			return results
-		})
-	case t.Kind() == reflect.Pointer && (isMutex(t) || isData(t)):
-		return reflect.New(t.Elem()).Convert(t)
+func (t *twinning) setFields(path string, to, from reflect.Value) {
+	for f, value := range fieldsOf(from) {
+		field := open(to.FieldByIndex(f.Index))
+		switch fieldPath := path + "." + f.Name; {
+		case t.parts[fieldPath] != nil:
+			field.Set(t.emptied(fieldPath, value))
+		case isLogger(f.Type) && f.Type.Kind() != reflect.Struct, isStandardStream(value):
+			field.Set(value)
+		case isExempt(f) || !isData(f.Type) || isCloser(f.Type):
+			t.setSubstitute(field, value)
+		}
 	}
-	return reflect.Zero(t)
+}
+
+// setSubstitute gives the twin a tool or a cache that works, but has no effect on the machine.
+func (t *twinning) setSubstitute(to, from reflect.Value) {
+	switch typ := from.Type(); typ.Kind() {
+	case reflect.Map, reflect.Slice:
+		element := typ.Elem().Kind()
+		hasCallbacks := element == reflect.Func || element == reflect.Interface && !isData(typ)
+		if hasCallbacks && from.Len() > 0 {
+			t.fidelity = Lacking
+		}
+		if typ.Kind() == reflect.Map {
+			to.Set(reflect.MakeMap(typ))
+		}
+	case reflect.Chan:
+		both := reflect.ChanOf(reflect.BothDir, typ.Elem())
+		to.Set(reflect.MakeChan(both, twinChannelCapacity).Convert(typ))
+		t.fidelity = min(t.fidelity, Isolated)
+	case reflect.Func:
+		to.Set(doNothing(typ))
+		t.fidelity = min(t.fidelity, Isolated)
+	case reflect.Pointer, reflect.Interface:
+		if typ.Kind() == reflect.Pointer && (isMutex(typ) || isData(typ)) && !isCloser(typ) {
+			to.Set(reflect.New(typ.Elem()).Convert(typ))
+		} else if !from.IsNil() {
+			t.fidelity = Lacking
+		}
+	}
+}
+
+// doNothing returns a function of a type, whose results are zero.
+func doNothing(t reflect.Type) reflect.Value {
+	return reflect.MakeFunc(t, func([]reflect.Value) (results []reflect.Value) {
+		for i := range t.NumOut() {
+			results = append(results, reflect.Zero(t.Out(i)))
+		}
+		return results
+	})
 }

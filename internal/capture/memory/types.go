@@ -100,6 +100,17 @@ var isData = remembered(func(t reflect.Type) bool {
 	})
 })
 
+// isFlat reports whether a copy of a value shares no memory with it that can change.
+func isFlat(t reflect.Type) bool {
+	switch t.Kind() {
+	case reflect.Array:
+		return isFlat(t.Elem())
+	case reflect.Struct:
+		return !anyField(t, func(f reflect.StructField) bool { return !isFlat(f.Type) })
+	}
+	return t.Kind() <= reflect.Complex128 || t.Kind() == reflect.String
+}
+
 // HasOmitted reports whether a type leads to data that the standard encoders leave out.
 var HasOmitted = remembered(func(t reflect.Type) bool {
 	return leadsTo(t, nil, func(t reflect.Type) bool {

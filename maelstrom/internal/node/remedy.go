@@ -32,8 +32,8 @@ func (n *Node) remedy(cause error) string {
 		return "Do not restart the node, which may have the last copy of acknowledged writes: stop " +
 			"it, and run 'backup --offline --allow-removed' on its directory"
 	case errors.Is(cause, capture.ErrMerged):
-		return "A plain restart fails again. Keep the directory, and use a version of the service " +
-			"whose Restore replaces the whole state"
+		return "After a plain restart, the node can fail in the same way. Keep the directory, and " +
+			"use a version of the service whose Restore replaces the whole state"
 	case errors.Is(cause, driver.ErrRestore):
 		return "A plain restart fails again. Keep the directory, and use a version of the service " +
 			"that can restore the snapshot"

@@ -42,9 +42,12 @@ func unknownField(requestType, path string) error {
 		requestType, path)
 }
 
-// IsZero reports whether a valid JSON value is null, false, a zero, "", [], or an object of only
-// such values.
+// IsZero reports whether a valid JSON value is null, false, a zero, "", [], Go's zero time, or an
+// object of only such values.
 func IsZero(value []byte) bool { return isZero(value, maxZeroDepth) }
+
+// zeroTime is an unset time.Time, which even the tag omitempty does not leave out.
+const zeroTime = `"0001-01-01T00:00:00Z"`
 
 // maxZeroDepth bounds the work for a value, because each level of objects reads it again.
 const maxZeroDepth = 16
@@ -54,7 +57,7 @@ func isZero(value []byte, depth int) bool {
 	case 'n', 'f':
 		return true
 	case '"':
-		return len(value) == len(`""`)
+		return len(value) == len(`""`) || string(value) == zeroTime
 	case '[':
 		return bytes.TrimSpace(value[1:])[0] == ']'
 	case '{':

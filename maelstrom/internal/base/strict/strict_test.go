@@ -35,7 +35,7 @@ func TestOnlyAllowsZeroValues(t *testing.T) {
 	}
 	for _, zero := range []string{
 		`null`, `false`, `0`, `-0`, `0.00`, `0e7`, `0.0E-1`, `""`, `[]`, `[ ]`, `{}`,
-		`{"a": 0, "b": {"c": []}}`, `1,"ttl":0`,
+		`{"a": 0, "b": {"c": []}}`, `1,"ttl":0`, zeroTime,
 	} {
 		check(zero, "")
 	}

@@ -2,6 +2,8 @@ package httpapi
 
 import (
 	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"net/url"
 	"strings"
 	"testing"
@@ -28,6 +30,24 @@ func TestQueryIsRefusedIfItProtectsNothing(t *testing.T) {
 		got := fmt.Sprint(parseQuery(raw).err)
 		if !strings.Contains(got, want) || strings.Contains(got, "secret") {
 			t.Errorf("?%s: got %q, want %q", raw, got, want)
+		}
+	}
+}
+
+func TestHeaderIsRefusedIfItProtectsNothing(t *testing.T) {
+	for _, c := range []struct {
+		url, header string
+		isRefused   bool
+	}{
+		{"/", "Authorization", false},
+		{"/?client=a", "If-None-Match", true},
+		{"/", "Idempotency-Key", true},
+		{"/?client=a", "Idempotency-Key", false},
+	} {
+		r := httptest.NewRequest(http.MethodPost, c.url, nil)
+		r.Header.Set(c.header, "secret")
+		if err := queryOf(r).err; (err != nil) != c.isRefused {
+			t.Errorf("%+v: got %v", c, err)
 		}
 	}
 }
