@@ -178,8 +178,8 @@ func TestStubFailsIfTheMachineHasData(t *testing.T) {
 			"stub.calls, stub.state.len")
 		wantLoss(t, "a cycle", stubErr(&ring{}, blank, func(r **ring) { (*r).next = *r }),
 			"stub.calls")
-		wantLoss(t, "a sync.Map", stubErr(&sync.Map{}, blank, func(m **sync.Map) { (*m).Store(1, 1) }),
-			"stub.calls, stub.state")
+		store := func(m **sync.Map) { (*m).Store(1, 1) }
+		wantLoss(t, "a sync.Map", stubErr(&sync.Map{}, blank, store), "stub.calls, stub.state")
 		wantLoss(t, "a file", stubErr(os.Stdin, blank, func(**os.File) {}), "stub.calls, stub.state")
 	}
 }
@@ -244,7 +244,8 @@ func TestTwinThatCannotRestoreProvesNothing(t *testing.T) {
 		"hangs":  func() { time.Sleep(time.Hour) },
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			m := methods{wholeShop(plainJSON).snapshot, func(*shop, []byte) error { twin(); return nil }}
+			m := wholeShop(plainJSON)
+			m.restore = func(*shop, []byte) error { twin(); return nil }
 			s := newShop(name, m)
 			source, start := Of(s), time.Now()
 			sell(s)

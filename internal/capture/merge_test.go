@@ -120,7 +120,6 @@ func TestDifferingBytesAloneAreNoMerge(t *testing.T) {
 type database[F any] struct {
 	file   F
 	writes int
-	name   string
 }
 
 func (d *database[F]) Snapshot() []byte   { return fmt.Append(nil, d.writes) }
