@@ -153,7 +153,7 @@ func (s *site) failSnapshots() {
 	}
 	cause := "unsupported value"
 	if s.program == s.programOf(snapshotEmpty) {
-		cause = "zero bytes"
+		cause = "the snapshot is empty"
 	}
 	s.add(snapshotEntries)
 	s.awaitReport(cause, "takes no snapshot", "No data is lost",
