@@ -227,16 +227,6 @@ func (n *Nemesis) Kill(ctx context.Context, id string) (restart func()) {
 	return func() { n.End(ctx, e) }
 }
 
-// Heal ends all active faults.
-func (n *Nemesis) Heal(ctx context.Context) {
-	n.mu.Lock()
-	active := slices.Clone(n.active)
-	n.mu.Unlock()
-	for _, e := range active {
-		n.End(ctx, e)
-	}
-}
-
 // End ends a fault. A node or link that another active fault also affects stays affected.
 func (n *Nemesis) End(ctx context.Context, e *episode) { n.initialize(ctx, n.lift(e)) }
 

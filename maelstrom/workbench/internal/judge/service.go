@@ -191,21 +191,6 @@ func (e *Evidence) isMuteAViolation() bool {
 	return e.mute != nil && !e.StarvedIn(observe.Loading) && !e.Saturated
 }
 
-// unservedFinals reports final operations without a result.
-func unservedFinals(e *Evidence) []cause {
-	n := e.Finals
-	if n == nil || n.Served >= n.Asked {
-		return nil
-	}
-	c := forStrict(testRule("final-operations"), checker.Invalid, fmt.Sprintf(
-		"%d of %d final operations got no result, although all faults had ended; the first was %s",
-		n.Asked-n.Served, n.Asked, n.Unserved[0]))
-	finals := InPhase(e.History.Ops, history.Final)
-	c.Op = mostTelling(slices.DeleteFunc(finals, (*history.Op).Served))
-	c.timing = convergence
-	return []cause{c}
-}
-
 func notOK(ops []*history.Op) []*history.Op {
 	return slices.DeleteFunc(slices.Clone(ops), func(o *history.Op) bool {
 		return o.Outcome == history.OK

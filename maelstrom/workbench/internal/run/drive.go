@@ -10,10 +10,7 @@ import (
 	"maelraft/maelstrom/workbench/faults"
 	"maelraft/maelstrom/workbench/history"
 	"maelraft/maelstrom/workbench/internal/observe"
-	"maelraft/maelstrom/workbench/members"
 	"maelraft/maelstrom/workbench/network"
-	"maelraft/maelstrom/workbench/process"
-	"maelraft/maelstrom/workbench/protocol"
 	"maelraft/maelstrom/workbench/report"
 	"maelraft/maelstrom/workbench/workload"
 )
@@ -181,73 +178,6 @@ func (b *bench) messages() *network.Stats {
 		b.remote.addMessages(&s)
 	}
 	return &s
-}
-
-// startNemesis starts the goroutines that run beside the clients until side is canceled: faults,
-// membership changes and leader polling. Killed nodes are restarted under ctx instead, because the
-// final operations need them, and canceling an init would make the node reply to a closed client.
-// It returns after it has played the lines of a plan that start at 0 s, ahead of the load.
-func (b *bench) startNemesis(ctx, side context.Context, wg *sync.WaitGroup) {
-	t, nodes := b.Test, b.Test.Nodes.Names
-	var askers []*members.Asker
-	if b.watched {
-		for _, a := range members.NewAskers(b.cluster.Net, nodes, b.board) {
-			wg.Go(func() { a.Watch(side, t.Load.ReplyTimeout) })
-		}
-		askers = members.NewAskers(b.cluster.Net, nodes, b.board)
-	}
-	limit, interval := t.Load.TimeLimit, t.Faults.Interval
-	opened := make(chan struct{})
-	b.nemesis = &faults.Nemesis{
-		Target: b.cluster, Nodes: nodes, Recorder: b.recorder, Limit: limit,
-		Board: b.board, Askers: askers, Patient: members.StatusLimit(t.Faults.Delay.Mean),
-		Fail: b.cluster.Fail, Confirm: b.confirmFaults,
-		Opened: func() { close(opened) }, Killed: b.load.Killed, Disks: &b.disks,
-	}
-	if t.Faults.AimAtLeader {
-		b.nemesis.Overheard = b.overheard
-	}
-	if len(b.workload.Final()) > 0 {
-		b.nemesis.Test = ctx
-	}
-	if b.remote != nil {
-		b.nemesis.Target = b.remote
-	}
-	cut, drawn := t.Faults.LastCut, t.Faults.Drawn
-	if t.Faults.AsMaelstrom {
-		b.nemesis.Target = process.MaelstromCluster{Cluster: b.cluster}
-		b.processFaults, drawn = b.nemesis.NewProcessFaults(drawn, interval, t.Seed)
-	}
-	if b.processFaults != nil {
-		wg.Go(func() { b.processFaults.Run(ctx, side) })
-	}
-	for _, d := range faults.NewDisturbances(drawn, nodes, interval, t.Seed) {
-		if cut != nil {
-			d.EndWithCut(cut.Node, cut.At)
-		}
-		wg.Go(func() { b.nemesis.Run(side, d) })
-	}
-	wg.Go(func() { b.nemesis.Play(side, t.Faults.Plan.Lines, t.Seed) })
-	if t.Faults.Has(faults.Members) {
-		b.members = &faults.Membership{
-			Client: b.cluster.Net.AddClient(), Nodes: nodes, Seed: t.Seed,
-			Interval: interval, Recorder: b.recorder, Limit: limit, Patient: t.Load.ReplyTimeout,
-			Pause: members.StatusLimit(t.Faults.Delay.Mean),
-			Judge: func(v *protocol.Violation) { b.cluster.Judge(b.cluster.Ctx, v) },
-		}
-		wg.Go(func() { b.members.Run(side) })
-	}
-	<-opened
-}
-
-// confirmFaults returns an *OptionError if a kill or a pause has not taken effect.
-func (b *bench) confirmFaults() error {
-	err := b.cluster.Confirm()
-	if err == nil {
-		return nil
-	}
-	why := "a kill or a pause has not taken effect, because " + err.Error()
-	return &members.OptionError{Option: "--bin " + b.Test.Nodes.Bin, Why: why}
 }
 
 // progress returns the current progress of the test.

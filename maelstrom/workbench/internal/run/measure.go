@@ -1,0 +1,84 @@
+package run
+
+import (
+	"slices"
+
+	"maelraft/maelstrom/workbench/clock"
+	"maelraft/maelstrom/workbench/faults"
+	"maelraft/maelstrom/workbench/figures"
+	"maelraft/maelstrom/workbench/history"
+	"maelraft/maelstrom/workbench/internal/judge"
+	"maelraft/maelstrom/workbench/internal/store"
+	"maelraft/maelstrom/workbench/members"
+	"maelraft/maelstrom/workbench/report"
+)
+
+// measure completes the evidence, and returns a result without verdicts.
+func (b *bench) measure() store.Result {
+	b.Facts = b.facts()
+	if b.machine.Ended != nil {
+		b.machine.Ended(&b.Evidence)
+	}
+	t, facts := b.Test, b.Facts
+	r := store.Result{
+		Test: t, Options: t.Output.Options(facts.ElectionTimeout), Challenge: t.Caller.Challenge,
+		Command: t.Output.Command(b.dir.File(store.FaultsFile)), Failure: b.Failure,
+		Result: report.Result{
+			Quirks: t.Rules.Quirks, LeaderWatched: b.watched, Figures: facts.Measure(),
+			Begun: b.recorder.Begun(), Workload: t.Load.Workload, Seed: t.Seed,
+			Patience: t.Load.ReplyTimeout, Store: b.Dir,
+		},
+	}
+	r.Faults = facts.CountFaults(t.Faults.Names(), r.Figures, b.remote == nil)
+	r.LacksFinalReads = len(r.Figures.Kills) > 0 && b.omitsFinalReads()
+	r.Faults.Planned = t.Faults.Plan.Path != ""
+	if b.nemesis != nil {
+		r.Faults.Late = b.nemesis.Lateness()
+	}
+	r.Faults.Talked = b.cluster != nil && len(b.cluster.Net.Talk()) > 0
+	if cut := t.Faults.LastCut; cut != nil && b.End > cut.At {
+		r.LastCut = cut
+	}
+	if from := t.Faults.StaleFrom; b.End > from && facts.Net.Services["seq-kv"].Requests > 0 {
+		r.StaleFrom = from
+	}
+	return r
+}
+
+// facts collects the raw data of the load phase.
+func (b *bench) facts() *figures.Facts {
+	t := b.Test
+	f := &figures.Facts{
+		Nodes: t.Nodes.Names, Ops: judge.InPhase(b.History.Ops, history.Load),
+		End: b.End, Samples: b.board.All(), Late: &clock.Lateness{}, Latency: t.Faults.Delay.Mean,
+		ChangesMembers: t.Faults.Has(faults.Members), Patience: t.Load.ReplyTimeout,
+		ElectionTimeout: t.Nodes.ElectionTimeout, Phases: []faults.Phase{{}},
+		Processor: b.processor, Disks: b.Disks,
+	}
+	isAfterLoad := func(s members.Sample) bool { return s.At > b.End }
+	f.Leaders = slices.DeleteFunc(b.leaders(), isAfterLoad)
+	if b.cluster != nil { // it may have failed to start
+		f.Net, f.Late = b.cluster.Net.Snapshot(), &b.cluster.Net.Late
+	}
+	if b.net != nil {
+		f.Net = *b.net
+	}
+	if b.Finals != nil && b.Test.Load.Ends {
+		f.Finals = b.Finals.Asked
+	}
+	if b.nemesis != nil {
+		f.Phases = b.nemesis.Record()
+	}
+	if b.remote != nil {
+		b.remote.includeKept(f.Phases, f.Nodes)
+	}
+	if b.members != nil {
+		f.Calls = b.members.Calls
+	}
+	for _, s := range b.watch.Standstills() {
+		f.Stood = append(f.Stood,
+			figures.Span{From: b.recorder.Since(s.From), To: b.recorder.Since(s.To)})
+	}
+	f.Conclude()
+	return f
+}
