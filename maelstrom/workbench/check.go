@@ -83,7 +83,7 @@ func describeHistory(h check.Result) string {
 	}
 	report.WriteCheckedAs(&b, h.Checked, h.Quirks, cmp.Or(h.Tool, "Maelstrom"))
 	report.WriteRaft(&b, h.Raft)
-	h.Found.Write(&b, h.Quirks, cmp.Or(h.Tool, "Maelstrom"))
+	h.Causes.Write(&b, h.Quirks, cmp.Or(h.Tool, "Maelstrom"))
 	officially := h.Raft.OfficialLabel()
 	if h.Tool != "" {
 		officially = "as " + h.Tool + " judges"
@@ -103,7 +103,7 @@ func (r CheckResult) answer() report.Answer {
 	a.Finding, a.Notes = h.Explained, r.remarks()
 	if r.Verdict != checker.Valid {
 		a.Notes = append(h.Unserved.TimeoutNotes(),
-			h.Found.Besides(h.Explained, h.Quirks)...)
+			h.Causes.Besides(h.Explained, h.Quirks)...)
 	}
 	if len(r.Histories) > 1 {
 		a.Scope = fmt.Sprintf("for %d of %d histories", len(alike), len(r.Histories))

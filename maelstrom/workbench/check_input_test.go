@@ -68,7 +68,7 @@ func TestCheckAppliesConventionsOfOrigin(t *testing.T) {
 			text: timed(keyedReadNil, "cas; [1 [1 2]]; fail; [1 [1 2]] :error :timeout"),
 		},
 		{
-			name: "errors of Maelstrom", want: invalid, says: "no cas operation succeeded",
+			name: "errors of Maelstrom", want: unknown, says: "no cas operation succeeded",
 			text: timed(keyedWrite, "cas; [1 [1 2]]; fail; [1 [1 2]] :error [:abort nil]"),
 		},
 		{name: "no events", want: unknown, opts: CheckOptions{Conventions: "jepsen"}},

@@ -129,7 +129,7 @@ func hasOnly(got check.Result, rules ...string) bool {
 	if got.Checked.Strict.Counts[checker.SilentNode] > 0 {
 		rules = append(rules, "no-success")
 	}
-	for _, cause := range got.Found {
+	for _, cause := range got.Causes {
 		about := cause.Subject.OrReleased(cause.Anomaly, cause.Text)
 		if cause.Strict == checker.Invalid && !slices.Contains(rules, about.Name) {
 			return false
@@ -291,7 +291,8 @@ func TestCheckOfRareCutsAndSpellings(t *testing.T) {
 		},
 		{
 			name: "no success before a final read", want: invalid, says: "no add operation",
-			text: serialEDN(true, timedOut, "read :final? true; nil; ok; 0"),
+			text: strings.Repeat(serialEDN(true, timedOut), 9) +
+				serialEDN(true, "read :final? true; nil; ok; 0"),
 		},
 		{name: "no success before a checksum", text: sealed.String(), want: invalid},
 	})

@@ -88,7 +88,7 @@ func TestCheckReports(t *testing.T) {
 	valid := file("A write 1;A ok;A read;A ok 1")
 	lie := file("A write 1;A ok;A read;A ok 1;A read;A 20")
 	stale := file("A write 1;A ok;A write 2;A ok;A read;A ok 1")
-	useless := file("A write 1;A ok;A cas [3,4];A 22")
+	useless := file("A write 1;A ok;A cas [1,4];A 10")
 	empty := writeFile(t, t.TempDir(), store.HistoryFile, "")
 	for _, c := range []struct {
 		name  string

@@ -18,6 +18,7 @@ const (
 
 	NotSupported Code = 10 // the node does not support the request type
 	Unavailable  Code = 11 // the operation had no effect and may be retried
+	BadRequest   Code = 12 // the request is malformed
 	Crash        Code = 13 // the outcome is unknown
 	NotFound     Code = 20 // the key does not exist
 	Precondition Code = 22 // a cas found a different value
@@ -28,9 +29,13 @@ var codeNames = map[Code]string{
 	Timeout: "net-timeout", ZeroError: "timeout", UnknownError: "unknown",
 	Malformed: "malformed-reply", Stopped: "test-stopped",
 	1: "node-not-found", NotSupported: "not-supported", Unavailable: "temporarily-unavailable",
-	12: "malformed-request", Crash: "crash", 14: "abort", NotFound: "key-does-not-exist",
+	BadRequest: "malformed-request", Crash: "crash", 14: "abort", NotFound: "key-does-not-exist",
 	21: "key-already-exists", Precondition: "precondition-failed", 30: "txn-conflict",
 }
+
+// RejectsRequest reports whether an error says that the request itself is at fault. A retry, or a
+// faster machine, would get the same error.
+func (c Code) RejectsRequest() bool { return c == NotSupported || c == BadRequest }
 
 // String returns the name of the code, or "" for 0, which means no error.
 func (c Code) String() string {

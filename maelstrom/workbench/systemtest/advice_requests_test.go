@@ -390,22 +390,20 @@ func TestAdviceOnErrors(t *testing.T) {
 	})
 }
 
-// Slowness can make a node unavailable, but it cannot take away a handler or a key.
+// Slowness can make a node unavailable, but it cannot take away a handler. What only the advice
+// shows changes no verdict, but the user still gets that advice.
 func TestBusyMachineDowngradesOnlySlowness(t *testing.T) {
 	t.Parallel()
-	for _, m := range []mistake{
-		unsupported,
-		missingKey,
-		localSet,
-		unavailable,
-	} {
+	r, _ := unsupported.run(t, "echo", starveIn(loadPhase, finalPhase))
+	if r.Verdict != checker.Invalid || r.Excused || r.FirstFinding().Advice == "" {
+		t.Errorf("error 10: %s, %+v", r.Verdict, r.FirstFinding())
+	}
+	for _, m := range []mistake{missingKey, localSet, unavailable} {
 		r, _ := m.run(t, "echo", starveIn(loadPhase, finalPhase))
 		first := r.FirstFinding()
-		if m.advice != "" && (r.Verdict != checker.Invalid || r.Excused || first.Advice == "") {
-			t.Errorf("%s: %s, %+v", m.name, r.Verdict, first)
-		}
-		shown := strings.Contains(strings.Join(first.Evidence, " "), "no echo operation succeeded")
-		if m.advice == "" && (r.Verdict != checker.Unknown || first.Text != r.Busy || !shown) {
+		isBusy := r.Verdict == checker.Unknown && first.Text == r.Busy && r.Reasons[0] == r.Busy
+		isShown := strings.Contains(strings.Join(first.Evidence, " "), r.Findings[1].Text)
+		if !isBusy || !isShown || (first.Advice == "") != (m.advice == "") {
 			t.Errorf("%s: %s, %+v", m.name, r.Verdict, first)
 		}
 	}

@@ -14,10 +14,10 @@ import (
 	"maelraft/maelstrom/workbench/history"
 	"maelraft/maelstrom/workbench/internal/check"
 	"maelraft/maelstrom/workbench/internal/course"
-	"maelraft/maelstrom/workbench/internal/diagnosis"
 	"maelraft/maelstrom/workbench/internal/judge"
 	"maelraft/maelstrom/workbench/internal/options"
 	"maelraft/maelstrom/workbench/internal/resultfile"
+	benchrun "maelraft/maelstrom/workbench/internal/run"
 	"maelraft/maelstrom/workbench/internal/series"
 	"maelraft/maelstrom/workbench/internal/subject"
 	"maelraft/maelstrom/workbench/internal/transcript"
@@ -127,7 +127,7 @@ func (reword rewording) result(r Result, e *judge.Evidence) Result {
 		causes = append(causes, c)
 	}
 	r.Conclude(judge.Merge(causes...))
-	e.Explain(&r.Result, r.Failure)
+	benchrun.Explain(&r, e)
 	return r
 }
 
@@ -247,7 +247,7 @@ func (d *decisions) addCheck(t *testing.T, dir string, raft bool) {
 	r, err := source.Check(t.Context(), check.Options{Raft: raft})
 	notes := r.Causes.Besides(r.Explained, r.Quirks)
 	d.add("check", err, r.Causes.Verdict(true), r.Causes.Verdict(false), len(notes))
-	d.addCauses("check", r.Found)
+	d.addCauses("check", r.Causes)
 	d.addFinding("check", r.Explained)
 }
 
@@ -351,15 +351,15 @@ func TestSentencesOfAStallDecideNothing(t *testing.T) {
 	t.Parallel()
 	wantSameDecisions(t, func(reword rewording) (d decisions) {
 		stalled := virtual.Result{Findings: []virtual.Finding{
-			{Rule: virtual.RuleNoLeader, Text: reword("No node leads."), Advice: "Randomize."},
+			{Rule: virtual.RuleNoLeader, Text: reword("No node leads.")},
 		}}
 		r := Result{Result: report.Result{Workload: options.LinKV}}
-		played := diagnosis.Run{History: &history.History{}, Virtual: &diagnosis.Virtual{}}
-		judge.Played(&r.Result, played, stalled, nil, []string{reword("a message is unreadable")})
-		wantKind(t, r, subject.Stall)
-		if r.FirstFinding().Advice != "Randomize." {
-			t.Errorf("the stall has lost its advice: %+v", r.Findings)
+		played := judge.Played{
+			History: &history.History{}, Result: stalled,
+			Inconclusive: []string{reword("a message is unreadable")},
 		}
+		judge.Decide(&r.Result, played.Evidence(), stalled.Checked)
+		wantKind(t, r, subject.Stall)
 		d.addTest(t, r)
 		return d
 	})

@@ -45,15 +45,15 @@ func TestNodeThatIsNoRaft(t *testing.T) {
 	}
 }
 
-func TestAbortedTestKeepsRaftFindings(t *testing.T) {
+func TestCrashDoesNotHideABrokenRuleOfRaft(t *testing.T) {
 	o := toyOptions(t, 1).With(Flags{Raft: true})
 	r, text, err := run(t, "exit-0", o, func(m *machine) {
 		m.Ended = func(e *judge.Evidence) { writeFile(t, e.Dir, network.MessagesFile, twoLeaders) }
 	})
 	const finding = "one-leader-per-term"
-	isShown := strings.Contains(text, finding+" (")
+	isShown := strings.Contains(text, "Found before that: "+finding)
 	isKept := strings.Contains(readFile(t, r.Store, resultfile.Name), finding)
-	if err == nil || r.Verdict != checker.Unknown || !isShown || !isKept {
+	if err != nil || r.Verdict != checker.Invalid || !isShown || !isKept {
 		t.Errorf("verdict %s, %v, output %s", r.Verdict, err, text)
 	}
 }

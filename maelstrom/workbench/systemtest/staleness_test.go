@@ -31,11 +31,12 @@ func TestResultOfAChallengeNamesItsStaleness(t *testing.T) {
 	}
 }
 
-func TestStarvationDoesNotExcuseAStaleFinalRead(t *testing.T) {
+func TestStaleFinalReadIsExplainedOnABusyMachine(t *testing.T) {
 	t.Parallel()
 	o := testWithPartitions(t, "4", toyOptions(t, 1), "--time-limit")
 	r, _ := mustRun(t, "stale", o, starveIn(finalPhase), using(launchSketch(plainRead)))
-	if r.Verdict != checker.Invalid {
-		t.Errorf("%s: %q", r.Verdict, r.Reasons)
+	first := r.FirstFinding()
+	if r.Verdict != checker.Unknown || !strings.Contains(first.Advice, "seq-kv") {
+		t.Errorf("%s: %+v", r.Verdict, first)
 	}
 }

@@ -27,7 +27,6 @@ type Result struct {
 	report.Result // has the verdicts and the findings, and the counts of the operations
 
 	File  string
-	Found report.Causes // the Causes, in the order in which the rules have found them
 	Notes []string
 	Tool  string // whose verdict the official one is, if not Maelstrom's
 	// Explained is what to show for the first finding, with advice if there is any.
@@ -118,7 +117,6 @@ func (s Source) Check(ctx context.Context, opts Options) (Result, error) {
 	}
 	r.Notes, r.Unserved, r.NullLists = h.Remarks, judge.CountUnserved(h), judge.CountNullLists(h)
 	r.Figures.Operations, r.Figures.ByFunction = figures.Count(h.Ops)
-	r.Conclude(r.Found)
 	r.Explained = diagnosis.NameKills(h, r.FirstFinding())
 	if s.run != nil && !opts.Raft && !opts.hasOtherModels(h) {
 		r.Explained = s.run.explained(r.Explained)
@@ -129,15 +127,14 @@ func (s Source) Check(ctx context.Context, opts Options) (Result, error) {
 	return r, nil
 }
 
-// judge sets Found and Raft of r, from the checker's result and the files of the run.
+// judge decides the verdicts of r, from the checker's result and the files of the run.
 func (s *Source) judge(r *Result, in input, opts Options) (err error) {
 	h := in.history
-	stored := judge.Stored{History: h, Checked: r.Checked, OtherModels: opts.hasOtherModels(h)}
+	stored := judge.Stored{History: h, OtherModels: opts.hasOtherModels(h)}
 	if opts.Raft {
 		if stored.Raft, err = s.checkRaft(h); err != nil {
 			return err
 		}
-		r.Raft = &stored.Raft.Raft
 	}
 	if s.run != nil {
 		stored.Run = &s.run.Run
@@ -146,11 +143,14 @@ func (s *Source) judge(r *Result, in input, opts Options) (err error) {
 	}
 	if s.jepsenDir == "" {
 		stored.MayLackItsEnd = s.run == nil && mayLackItsEnd(h)
-		r.Found = stored.Causes()
-		return nil
+	} else if err := addJepsenRun(&stored, s.jepsenDir, in.test); err != nil {
+		return err
 	}
-	r.Found, err = judgeJepsenRun(stored, s.jepsenDir, in.test)
-	return err
+	judge.Decide(&r.Result, stored.Evidence(), r.Checked)
+	if s.jepsenDir != "" {
+		remarkOnJepsenVerdict(h, s.jepsenDir, r.Causes)
+	}
+	return nil
 }
 
 // missingOperations returns how the results of a run show that its history is cut off, or "".

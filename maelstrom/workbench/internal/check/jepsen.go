@@ -114,30 +114,33 @@ func (t recordedTest) remarks(opts Options, workload string) (remarks []string) 
 	return remarks
 }
 
-// judgeJepsenRun also applies what the directory of Jepsen's run shows and its history does not. It
-// does not take over the verdict of results.edn, which also depends on whether gnuplot was there.
-func judgeJepsenRun(s judge.Stored, dir string, t recordedTest) (_ report.Causes, err error) {
+// addJepsenRun adds what the directory of Jepsen's run shows and its history does not.
+func addJepsenRun(s *judge.Stored, dir string, t recordedTest) (err error) {
 	h, log := s.History, filepath.Join(dir, jepsenLogFile)
 	if t.Availability != "" {
 		if s.LeastOK, err = options.ParseAvailability(t.Availability); err != nil {
-			return nil, &history.FileError{File: log, Err: err}
+			return &history.FileError{File: log, Err: err}
 		}
 		h.Remarks = append(h.Remarks,
 			fmt.Sprintf("--availability %s is taken from %s", t.Availability, t.optionsFrom))
 	}
-	stored, err := browse.ReadJepsenResults(filepath.Join(dir, jepsenResultsFile))
-	hasNoResults := errors.Is(err, fs.ErrNotExist)
-	if hasNoResults {
+	if _, err := os.Stat(filepath.Join(dir, jepsenResultsFile)); errors.Is(err, fs.ErrNotExist) {
 		if crash := findNodeCrash(log); crash != "" {
 			s.Crash = jepsenLogFile + " says: " + crash
 		}
 	}
-	causes := s.Causes()
+	return nil
+}
+
+// remarkOnJepsenVerdict says if results.edn has another verdict than the check. That verdict is not
+// taken over, because it also depends on whether gnuplot was there.
+func remarkOnJepsenVerdict(h *history.History, dir string, causes report.Causes) {
+	stored, err := browse.ReadJepsenResults(filepath.Join(dir, jepsenResultsFile))
 	// Jepsen judges an incomplete history like any other.
 	isIncomplete := func(c report.Cause) bool { return c.Subject == judge.Incomplete }
 	official := slices.DeleteFunc(slices.Clone(causes), isIncomplete).Verdict(true)
 	switch {
-	case hasNoResults:
+	case errors.Is(err, fs.ErrNotExist):
 	case err != nil:
 		h.Remarks = append(h.Remarks, fmt.Sprintf("%s cannot be read: %v", jepsenResultsFile, err))
 	case int64(len(h.Ops)) < stored.Operations: // its verdict is that of another history
@@ -146,7 +149,6 @@ func judgeJepsenRun(s judge.Stored, dir string, t recordedTest) (_ report.Causes
 		parts := append([]string{remark}, stored.Reasons...)
 		h.Remarks = append(h.Remarks, strings.Join(parts, "; "))
 	}
-	return causes, nil
 }
 
 // nodeCrash matches Maelstrom's report of a node that exited during the test.

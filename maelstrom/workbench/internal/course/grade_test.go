@@ -241,7 +241,7 @@ func TestExcusedTestUnderFaultsIsNoPass(t *testing.T) {
 	for _, excused := range []bool{false, true} {
 		r := report.Result{Verdict: checker.Unknown, Excused: excused, Raft: &report.Raft{}}
 		checks := Checks(verdictChecks(Faults, r))
-		if checks.Passed() == excused || !checks.MayBeSlow(r) {
+		if checks.Passed() == excused || !checks.MayBeSlow() {
 			t.Errorf("excused: %v: %+v", excused, checks)
 		}
 	}

@@ -19,9 +19,9 @@ func TestExplainedFindingLeads(t *testing.T) {
 		causes[1].Op = cas
 		r := &report.Result{}
 		r.Conclude(causes)
-		atAnySpeed := Explain(r, Run{History: h, Stopped: stopped})
-		if r.FirstFinding().Text != want || r.Reasons[0] != want || atAnySpeed == stopped {
-			t.Errorf("stopped %v: %v, %q, %+v", stopped, atAnySpeed, r.Reasons, r.Findings)
+		Explain(r, Run{History: h, Stopped: stopped})
+		if r.FirstFinding().Text != want || r.Reasons[0] != want {
+			t.Errorf("stopped %v: %q, %+v", stopped, r.Reasons, r.Findings)
 		}
 	}
 }

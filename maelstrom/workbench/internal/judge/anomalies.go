@@ -10,6 +10,7 @@ import (
 	"maelraft/maelstrom/internal/base/printable"
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/checker/counters"
+	"maelraft/maelstrom/workbench/checker/isolation"
 	"maelraft/maelstrom/workbench/checker/logs"
 	"maelraft/maelstrom/workbench/checker/sets"
 	"maelraft/maelstrom/workbench/history"
@@ -84,13 +85,13 @@ func timingOf(readings ...checker.Reading) timing {
 	if slices.ContainsFunc(readings, hasSafetyAnomaly) {
 		return anySpeed
 	}
-	return convergence
+	return endInTime
 }
 
 // lateAnomalies are those that a correct node also has if the final operations come too early.
 var lateAnomalies = []string{
 	checker.SilentNode, sets.Lost, counters.Lost, counters.WrongSum, counters.Disagree,
-	logs.Unseen, logs.LostCommit, txn.Disagree,
+	logs.Unseen, logs.LostCommit, txn.Disagree, isolation.EmptyGraph,
 }
 
 // hasSafetyAnomaly reports whether a reading has an anomaly besides the lateAnomalies.

@@ -13,8 +13,7 @@ import (
 
 // This file keeps the bench from blaming a node for a machine that is too busy. Some rules hold
 // only if the nodes had time to answer and to converge, and their causes say so in their timing.
-// Only starvation that affects the phase of such a cause excuses it. It counts in full if the
-// diagnosis finds a reason that slowness cannot produce (see Evidence.Judge).
+// Only starvation that affects the phase of such a cause excuses it.
 
 // DefaultBusyAdvice tells the user how to relieve a machine that runs one test at a time.
 const DefaultBusyAdvice = "stop other programs, or use fewer nodes or a lower --rate"
@@ -53,32 +52,27 @@ func (e *Evidence) StarvedIn(p observe.Phase) bool {
 	return p == observe.Finishing && !settled && e.StarvedIn(observe.Loading)
 }
 
-// lackedTimeIn reports whether a phase was cut short or starved. See decide for mayBeSlow.
-func (e *Evidence) lackedTimeIn(p observe.Phase, mayBeSlow bool) bool {
-	starvationCounts := mayBeSlow && !e.Test.Rules.IgnoresStarvation
-	return e.Stopped || (starvationCounts && e.StarvedIn(p))
+// lackedTimeIn reports whether a phase was cut short or starved.
+func (e *Evidence) lackedTimeIn(p observe.Phase) bool {
+	return e.Stopped || (!e.Test.Rules.IgnoresStarvation && e.StarvedIn(p))
 }
 
 // lackedTimeFor reports whether a lack of time excuses a cause.
-func (e *Evidence) lackedTimeFor(c cause, mayBeSlow bool) bool {
-	if run := e.stored.Run; run != nil {
-		wasLate := run.Excused && c.timing != anySpeed // the run does not record in which phase
-		return wasLate || run.WasAborted()             // it then lacks the final phase
+func (e *Evidence) lackedTimeFor(c cause) bool {
+	switch {
+	case c.timing == anySpeed:
+		return false
+	case e.stored.Run != nil:
+		return e.stored.Run.Excused // the run does not record in which phase
+	case c.timing == loadInTime:
+		return e.lackedTimeIn(observe.Loading)
 	}
-	switch c.timing {
-	case loadInTime:
-		return e.lackedTimeIn(observe.Loading, mayBeSlow)
-	case endInTime:
-		return e.lackedTimeIn(observe.Finishing, mayBeSlow)
-	case convergence:
-		return e.lackedTimeIn(observe.Finishing, mayBeSlow) || e.Failure != nil
-	}
-	return false
+	return e.lackedTimeIn(observe.Finishing)
 }
 
-// MayBeStarvation reports whether starvation may have caused the error that ended the test.
-func (e *Evidence) MayBeStarvation(err error) bool {
-	return process.MayBeSlow(err) && e.lackedTimeIn(e.Gauge.Phase(), true)
+// mayBeStarvation reports whether starvation may have caused the error that ended the test.
+func (e *Evidence) mayBeStarvation() bool {
+	return process.MayBeSlow(e.Failure) && e.lackedTimeIn(e.Gauge.Phase())
 }
 
 // busyMachine returns busyReason as a further cause of the verdicts that the others leave unknown.

@@ -9,17 +9,29 @@ import (
 	"maelraft/maelstrom/workbench/report"
 )
 
-// decide excuses, merges and sorts the causes that the rules have found. An excuse turns "invalid"
-// into "unknown". There are two kinds, and decide reports whether the first has applied:
+// Decide sets the verdicts, their causes and the findings of r, whose Quirks says which verdict
+// counts. checked is the result of [Check]. Decide reports false if an error has left the test
+// without a verdict; r is then unknown.
+func Decide(r *report.Result, e *Evidence, checked checker.Result) (hasVerdict bool) {
+	e.complete(checked)
+	causes, lackedTime := e.weigh(e.applyRules())
+	e.summarize(r)
+	r.Excused = lackedTime
+	r.Conclude(causes)
+	if checker.Worse(r.Strict, GradedVerdict(r.Official, causes)) != checker.Valid {
+		r.Stalls = e.Stalls
+	}
+	return e.Failure == nil || r.Verdict == checker.Invalid || e.blamesMachine()
+}
+
+// weigh excuses, merges and sorts the causes that the rules have found. An excuse turns "invalid"
+// into "unknown". There are two kinds, and weigh reports whether the first has applied:
 //
-//   - The nodes lacked time, because the machine was starved or the test was cut short (busy.go).
+//   - The nodes lacked time, because the machine was starved or the test was stopped (busy.go).
 //   - The faults, or a file's missing end, may be why nothing succeeded (denied.go).
-//
-// mayBeSlow is false if slowness has been ruled out, so that a busy machine excuses nothing.
-func (e *Evidence) decide(found []cause, mayBeSlow bool) (_ report.Causes, lackedTime bool) {
-	all := slices.Clone(found)
+func (e *Evidence) weigh(all []cause) (_ report.Causes, lackedTime bool) {
 	for i, c := range all {
-		if c.isInvalid() && e.lackedTimeFor(c, mayBeSlow) {
+		if c.isInvalid() && e.lackedTimeFor(c) {
 			all[i].Official = atMostUnknown(c.Official)
 			all[i].Strict = atMostUnknown(c.Strict)
 			lackedTime = true
@@ -33,7 +45,10 @@ func (e *Evidence) decide(found []cause, mayBeSlow bool) (_ report.Causes, lacke
 		}
 		all = append(all, e.denial()...)
 	}
-	all = merge(append(all, e.busyMachine(reported(all), lackedTime)...))
+	if !e.endedByError() { // then slowMachine has applied
+		all = append(all, e.busyMachine(reported(all), lackedTime)...)
+	}
+	all = merge(all)
 	slices.SortStableFunc(all, func(a, b cause) int { return cmp.Compare(a.rank, b.rank) })
 	return reported(all), lackedTime
 }

@@ -1,30 +1,23 @@
 package judge
 
 import (
-	"context"
 	"errors"
-	"fmt"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
-	"testing/fstest"
 	"time"
 
-	"maelraft/maelstrom/transport"
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/checker/counters"
 	"maelraft/maelstrom/workbench/checker/isolation"
 	"maelraft/maelstrom/workbench/checker/sets"
 	"maelraft/maelstrom/workbench/internal/observe"
-	"maelraft/maelstrom/workbench/internal/store"
 	"maelraft/maelstrom/workbench/internal/subject"
 	"maelraft/maelstrom/workbench/report"
 )
 
 func judged(e *Evidence) report.Result {
 	r := report.Result{Quirks: e.Test.Rules.Quirks}
-	e.Judge(&r, e.checked)
+	Decide(&r, e, e.checked)
 	return r
 }
 
@@ -48,8 +41,9 @@ func TestLackOfTimeExcusesOnlyWhatRestsOnIt(t *testing.T) {
 	const (
 		busy, strictlyBusy = "busy unknown/unknown, ", "busy valid/unknown, "
 		lost, excused      = sets.Lost + " valid/invalid", sets.Lost + " valid/unknown"
-		unread, late       = "write, read unavailable", "write, read unavailable final"
 	)
+	unread := "write," + often("read unavailable")
+	late := "write," + often("read unavailable final")
 	loses := strictly(sets.Lost)
 	doubts := func(e *Evidence) { e.checked.Strict.Doubt("hard", "") }
 	undecided := func(e *Evidence) { e.checked.Strict.Verdict = checker.Unknown }
@@ -76,7 +70,7 @@ func TestLackOfTimeExcusesOnlyWhatRestsOnIt(t *testing.T) {
 		},
 		"an error": {
 			evidenceOf("read", loses, failing(errBroken)),
-			"failure unknown/unknown, " + excused,
+			"failure unknown/unknown",
 		},
 		"a safety anomaly": {
 			evidenceOf("read", strictly(sets.Lost, "G0"), starvedEnd),
@@ -134,7 +128,7 @@ func TestLackOfTimeExcusesOnlyWhatRestsOnIt(t *testing.T) {
 		},
 		"no success before an error": {
 			evidenceOf(late, failing(errBroken)),
-			"no-success invalid/invalid #1, failure unknown/unknown",
+			"failure unknown/unknown",
 		},
 		"no success at any speed": {
 			evidenceOf("write, read unsupported", starvedLoad), "no-success invalid/invalid #1",
@@ -185,8 +179,8 @@ func TestCausesThatExplainOthersComeFirst(t *testing.T) {
 			evidenceOf("read, read malformed", g0, quirks), violation + " #1, " + anomaly,
 		},
 		"before an error": {
-			evidenceOf("read", g0, mildLine, failing(errBroken), interrupted),
-			violation + ", " + anomaly + ", failure unknown/unknown, stopped unknown/unknown",
+			evidenceOf("read", g0, mildLine, failing(errBroken)),
+			violation + ", " + anomaly + ", failure unknown/unknown",
 		},
 		"before a mute node": {
 			evidenceOf(silent, g0, mildLine), violation + ", " + anomaly + ", " + violation + " #1",
@@ -252,15 +246,6 @@ func TestEachDoubtIsACause(t *testing.T) {
 	}
 }
 
-func TestAnomalyThatRulesOutSlownessComesFirst(t *testing.T) {
-	t.Parallel()
-	e := evidenceOf("read", strictly("a", "b"), officially("a", "b", "b"))
-	causes, _ := e.decide(withAnomalyFirst(e.applyRules(), &checker.Anomaly{Name: "b"}), false)
-	if got := describe(causes); got != "b valid/invalid, a invalid/invalid, b invalid/valid" {
-		t.Errorf("got %q", got)
-	}
-}
-
 func TestWorstPrefersWhatBothVerdictsReject(t *testing.T) {
 	t.Parallel()
 	strictOnly := judged(evidenceOf("read", mildLine))
@@ -268,26 +253,6 @@ func TestWorstPrefersWhatBothVerdictsReject(t *testing.T) {
 	all := []report.Result{strictOnly, both, strictOnly}
 	if got := Worst(all, report.Result.FirstFinding); got.Official != checker.Invalid {
 		t.Errorf("got %q", got.Reasons)
-	}
-}
-
-// The files of a running cluster's test come from the bench's proxies, and not from the nodes.
-func TestDiagnosisReadsOnlyTheFilesOfTheBenchsOwnNodes(t *testing.T) {
-	t.Parallel()
-	dir := t.TempDir()
-	const exception = "Traceback (most recent call last):\n  File \"n.py\", line 1\nKeyError: 7\n"
-	err := os.CopyFS(filepath.Join(dir, store.LogsDir),
-		fstest.MapFS{"n0.log": {Data: []byte(exception)}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, cluster := range [][]*transport.Remote{nil, {{}}} {
-		e := evidenceOf("read timeout")
-		e.Dir, e.Test.Nodes.Cluster = dir, cluster
-		evidence := fmt.Sprint(judged(e).FirstFinding().Evidence)
-		if strings.Contains(evidence, "KeyError") != (cluster == nil) {
-			t.Errorf("the cluster %v has the evidence %s", cluster, evidence)
-		}
 	}
 }
 
@@ -317,30 +282,6 @@ func TestResultHasTheEvidenceOfItsCauses(t *testing.T) {
 	}
 	if GradedVerdict(checker.Invalid, nil) != checker.Invalid || LeniencyNote(r.Causes) != "" {
 		t.Error("a result without leniencies has one")
-	}
-}
-
-func TestGiveUpBlamesTheMachineOnlyForATimeout(t *testing.T) {
-	t.Parallel()
-	const failure, busy = "failure unknown/unknown", "failure unknown/unknown, busy unknown/unknown"
-	timeout := failing(fmt.Errorf("init: %w", context.DeadlineExceeded))
-	ignoring := func(e *Evidence) { e.Test.Rules.IgnoresStarvation = true }
-	for name, c := range map[string]struct {
-		evidence  *Evidence
-		saturated bool
-		want      string
-	}{
-		"an idle machine":   {evidenceOf("", timeout), true, failure},
-		"starved":           {evidenceOf("", timeout, starvedLoad), false, busy},
-		"another error":     {evidenceOf("", failing(errBroken), starvedLoad), true, failure},
-		"Maelstrom's rules": {evidenceOf("", timeout, starvedLoad, ignoring), false, failure},
-		"and no idle time":  {evidenceOf("", timeout, starvedLoad, ignoring), true, busy},
-	} {
-		var r report.Result
-		c.evidence.GiveUp(&r, c.saturated)
-		if got := describe(r.Causes); got != c.want {
-			t.Errorf("%s: got %q, want %q", name, got, c.want)
-		}
 	}
 }
 

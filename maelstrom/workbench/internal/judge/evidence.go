@@ -29,9 +29,6 @@ type Evidence struct {
 	Missed      []MissedFault
 	End         time.Duration // when the last operation of the load had ended
 	Saturated   bool          // the CPUs were saturated during the load
-	Failure     error         // what ended the test early
-	Stopped     bool          // the user interrupted the test
-	Aborted     bool          // a violation ended the test early
 	Finals      *load.Finals
 	Scenarios   []report.Scenario
 	Stalls      []string      // describe the nodes that left input unread or a line unfinished
@@ -40,23 +37,69 @@ type Evidence struct {
 	DiskFailure error // why a fault of a disk has not had its full effect
 	Watched     bool  // the kernel has reported the nodes' syncs to the bench
 	RefusedRing bool  // see disk.Watched
+	// AlwaysSaturated is Saturated for the whole test.
+	AlwaysSaturated bool
 
-	// Judge and Stored.Causes add the rest before they apply the rules.
+	// RecordEnding sets these.
+	Failure error // what ended the test early, unless one of the next two is set
+	Stopped bool  // the user interrupted the load
+	Aborted bool  // a violation ended the test early
+	isVoid  bool  // Failure means that the bench could not run the test as requested
+
+	// Decide adds these before it applies the rules.
 	checked checker.Result
 	mute    *protocol.Violation // see figures.Facts.FindMute
 	raft    *raftcheck.Result   // nil if the messages were not checked
 	raftErr error               // why they were not, although they count
-	isFile  bool                // maelraft check has read the history; only it sets stored
-	stored  Stored
+
+	isFile bool // maelraft check has read the history; only it sets stored
+	stored Stored
+	played *Played // nil unless the run is in virtual time
 }
 
-// complete derives the rest of a live test's evidence.
+// isLive reports whether the evidence is that of a test that has just run in real time.
+func (e *Evidence) isLive() bool { return !e.isFile && e.played == nil }
+
+// complete derives the rest of the evidence.
 func (e *Evidence) complete(checked checker.Result) {
 	e.checked = checked
-	e.noteMalformed()
+	if e.endedByError() {
+		e.checked = e.provenPart(checked)
+	}
+	if e.stored.Run == nil && !e.History.Foreign { // a run has recorded its violations
+		e.noteMalformed()
+	}
+	if !e.isLive() {
+		return
+	}
 	e.raft, e.raftErr = e.checkRaft()
-	if len(e.Test.Load.Scenarios) == 0 { // scenarios block the cluster on purpose
+	// Scenarios block the cluster on purpose, and a node that has crashed is silent anyway.
+	if len(e.Test.Load.Scenarios) == 0 && e.Failure == nil {
 		e.mute = e.load().FindMute()
+	}
+}
+
+// summarize adds to r the parts of the evidence that its causes are about.
+func (e *Evidence) summarize(r *report.Result) {
+	r.Checked = e.checked
+	if e.raft != nil && (e.raft.Messages > 0 || e.Failure == nil) {
+		r.Raft = &e.raft.Raft
+	}
+	if !e.isLive() {
+		return
+	}
+	r.Saturated = e.Saturated
+	r.MaxOutage = e.Test.Rules.MaxOutage
+	r.Finals = e.Finals
+	r.Scenarios = e.Scenarios
+	r.Busy = e.busyReason()
+	r.Unserved = CountUnserved(e.History)
+	r.NullLists = CountNullLists(e.History)
+	r.Violations = e.Violations.Kept()
+	r.ViolationCount = e.Violations.Total()
+	if e.isMuteAViolation() {
+		r.Violations = append(r.Violations, e.mute)
+		r.ViolationCount++
 	}
 }
 

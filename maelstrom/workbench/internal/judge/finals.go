@@ -19,6 +19,6 @@ func unservedFinals(e *Evidence) []cause {
 		n.Asked-n.Served, n.Asked, n.Unserved[0]))
 	finals := InPhase(e.History.Ops, history.Final)
 	c.Op = mostTelling(slices.DeleteFunc(finals, (*history.Op).Served))
-	c.timing = convergence
+	c.timing = endInTime
 	return []cause{c}
 }

@@ -87,6 +87,9 @@ func (r *setRead) Entry() history.Entry { return history.Entry{F: "read", Value:
 // silent is a load in which n0 answers nothing for six client timeouts.
 var silent = "read n1," + strings.Repeat("read timeout,", 6)
 
+// often repeats an operation too often for its failure to be chance.
+func often(op string) string { return strings.Repeat(op+",", 40) }
+
 type edit = func(*Evidence)
 
 // evidenceOf returns the evidence of a test of three nodes, whose history the checker accepts.

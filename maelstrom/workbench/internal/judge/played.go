@@ -1,70 +1,59 @@
 package judge
 
 import (
-	"slices"
 	"strings"
 
 	"maelraft/maelstrom/workbench/checker"
-	"maelraft/maelstrom/workbench/internal/diagnosis"
+	"maelraft/maelstrom/workbench/history"
 	"maelraft/maelstrom/workbench/internal/subject"
 	"maelraft/maelstrom/workbench/internal/virtual"
-	"maelraft/maelstrom/workbench/report"
 )
 
-// Played adds the verdicts, their causes and the findings of a run in virtual time to r. A
-// postponed rule does not count, and each reason in inconclusive makes the verdict unknown.
-func Played(
-	r *report.Result, run diagnosis.Run, checked virtual.Result, postponed, inconclusive []string,
-) {
-	raft := checked.Raft
+// Played is a schedule that has been played in virtual time.
+type Played struct {
+	History *history.History
+	Result  virtual.Result
+	// Postponed lists the rules of Raft that do not count.
+	Postponed []string
+	// Inconclusive lists reasons that make the verdict unknown.
+	Inconclusive []string
+}
+
+// Evidence returns the schedule as evidence for Decide.
+func (p Played) Evidence() *Evidence {
+	raft := p.Result.Raft
 	raft.Counts = true
-	var all []cause
-	if len(raft.Findings) > 0 {
-		all = raftCauses(raft, postponed)
-	}
-	if checked.Checked.Strict.Verdict == checker.Invalid {
-		e := &Evidence{History: run.History, checked: checked.Checked}
-		all = slices.Concat(all, strictAnomalies(e), officialAnomalies(e))
-	}
-	for _, f := range checked.Findings {
-		all = append(all, virtualCauses(f)...)
-	}
-	for _, why := range inconclusive {
-		all = append(all, forBoth(testRule("inconclusive"), checker.Unknown, why))
-	}
-	r.Checked = checked.Checked
-	r.Raft = &raft.Raft
-	r.Conclude(reported(merge(all)))
-	diagnosis.Explain(r, run)
-	for _, own := range checked.Findings {
-		about, ok := virtualSubject(own)
-		for i := range r.Findings {
-			if f := &r.Findings[i]; ok && f.Subject.Is(about) {
-				f.Name = own.Rule
-				f.Evidence = own.Proof
-				f.Advice = own.Advice
-			}
+	e := &Evidence{History: p.History, raft: &raft, played: &p}
+	e.Test.Caller.Postponed = p.Postponed
+	return e
+}
+
+// virtualFindings reports a crash, and the findings that only virtual time has.
+func virtualFindings(e *Evidence) (all []cause) {
+	for _, f := range e.played.Result.Findings {
+		if f.Rule == virtual.RuleCrash {
+			text := strings.Join(append([]string{f.Text}, f.Proof...), "\n")
+			c := forBoth(subject.Of(subject.Failure, ""), checker.Invalid, text)
+			c.Crash = true
+			all = append(all, c)
+		} else if about, ok := VirtualSubject(f); ok {
+			all = append(all, forBoth(about, checker.Invalid, f.Text))
 		}
 	}
+	return all
 }
 
-// virtualCauses returns the cause for a crash, or for a finding that only virtual time has.
-func virtualCauses(f virtual.Finding) []cause {
-	if f.Rule == virtual.RuleCrash {
-		text := strings.Join(append([]string{f.Text}, f.Proof...), "\n")
-		c := forBoth(subject.Of(subject.Failure, ""), checker.Invalid, text)
-		c.Crash = true
-		return []cause{c}
+// inconclusivePlay reports why a schedule could not be checked.
+func inconclusivePlay(e *Evidence) (all []cause) {
+	for _, why := range e.played.Inconclusive {
+		all = append(all, forBoth(testRule("inconclusive"), checker.Unknown, why))
 	}
-	if about, ok := virtualSubject(f); ok {
-		return []cause{forBoth(about, checker.Invalid, f.Text)}
-	}
-	return nil
+	return all
 }
 
-// virtualSubject returns the subject of a finding that only virtual time has, and that brings its
+// VirtualSubject returns the subject of a finding that only virtual time has, and that brings its
 // own advice.
-func virtualSubject(f virtual.Finding) (subject.Subject, bool) {
+func VirtualSubject(f virtual.Finding) (subject.Subject, bool) {
 	if virtual.IsStall(f.Rule) {
 		return subject.Of(subject.Stall, f.Rule), true
 	}

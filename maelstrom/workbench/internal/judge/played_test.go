@@ -4,7 +4,6 @@ import (
 	"testing"
 
 	"maelraft/maelstrom/workbench/checker"
-	"maelraft/maelstrom/workbench/internal/diagnosis"
 	"maelraft/maelstrom/workbench/internal/raftcheck"
 	"maelraft/maelstrom/workbench/internal/virtual"
 	"maelraft/maelstrom/workbench/report"
@@ -22,18 +21,18 @@ func TestPlayedSchedule(t *testing.T) {
 	addAnomalies(&wrong.Strict, []string{"stale"})
 	addAnomalies(&wrong.Official, []string{"stale"})
 	finding := func(rule string) virtual.Finding {
-		return virtual.Finding{Rule: rule, Advice: rule}
+		return virtual.Finding{Rule: rule}
 	}
 	for _, c := range []struct {
-		played       virtual.Result
-		want, advice string
+		played virtual.Result
+		want   string
 	}{
 		{played: virtual.Result{Checked: undecided}},
 		{
 			played: virtual.Result{
 				Raft: broken, Checked: wrong, Findings: []virtual.Finding{finding(rule)},
 			},
-			want: rule + " invalid/invalid, stale invalid/invalid",
+			want: "stale invalid/invalid, " + rule + " invalid/invalid",
 		},
 		{
 			played: virtual.Result{Findings: []virtual.Finding{finding(virtual.RuleCrash)}},
@@ -45,14 +44,12 @@ func TestPlayedSchedule(t *testing.T) {
 			}},
 			want: virtual.RuleNoLeader + " invalid/invalid, " +
 				virtual.RuleReactions + " invalid/invalid",
-			advice: virtual.RuleNoLeader,
 		},
 	} {
 		var r report.Result
-		run := diagnosis.Run{History: historyOf(""), Virtual: &diagnosis.Virtual{}}
-		Played(&r, run, c.played, nil, nil)
-		if got := describe(r.Causes); got != c.want || r.FirstFinding().Advice != c.advice {
-			t.Errorf("got %q and the advice %q, want %+v", got, r.FirstFinding().Advice, c)
+		Decide(&r, Played{History: historyOf(""), Result: c.played}.Evidence(), c.played.Checked)
+		if got := describe(r.Causes); got != c.want {
+			t.Errorf("got %q, want %q", got, c.want)
 		}
 	}
 }

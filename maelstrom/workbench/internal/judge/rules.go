@@ -6,12 +6,12 @@ import (
 	"maelraft/maelstrom/workbench/report"
 )
 
-// rules lists all that can make a test invalid or unknown, except in GiveUp and Played. The excuses
+// rules lists all that can make a test invalid or unknown, if no error has ended it. The excuses
 // in decide.go can then turn "invalid" into "unknown". Causes of one rank keep this order.
 //
 // To add a rule, write a function that returns its causes and changes nothing, and add its row.
 // maelraft check applies it too, to evidence that has little more than the history.
-var rules = []func(*Evidence) []cause{
+var rules = []rule{
 	strictAnomalies,   // strictly invalid, or unknown if the checker cannot decide
 	officialAnomalies, // the same, for the official verdict
 	changedCourse,     // officially unknown
@@ -23,8 +23,6 @@ var rules = []func(*Evidence) []cause{
 	lowAvailability,   // invalid, for one verdict or both
 	muteNode,          // strictly invalid, or unknown if the machine had no idle CPU time
 	violations,        // strictly invalid
-	failure,           // unknown
-	crashAfterLoss,    // strictly invalid
 	longOutage,        // strictly invalid
 	outage,            // strictly invalid
 	unservedFinals,    // strictly invalid
@@ -35,15 +33,49 @@ var rules = []func(*Evidence) []cause{
 	incompleteHistory, // unknown
 }
 
-// applyRules returns the causes that the rules find.
+// rulesAfterError lists what holds although an error has ended the test; see ending.go.
+var rulesAfterError = []rule{
+	violations,        // strictly invalid
+	failure,           // unknown
+	refusedRing,       // unknown
+	interruptedCall,   // unknown
+	slowMachine,       // unknown
+	crashAfterLoss,    // strictly invalid
+	provenAnomalies,   // invalid
+	provenRaft,        // invalid
+	recordedCauses,    // whatever a stored run has recorded
+	incompleteHistory, // unknown
+}
+
+// rulesInVirtualTime lists what counts in a schedule, which is too short for the other rules.
+var rulesInVirtualTime = []rule{
+	provenRaft,       // invalid
+	provenAnomalies,  // invalid
+	virtualFindings,  // invalid
+	inconclusivePlay, // unknown
+}
+
+// A rule returns the causes that it finds in the evidence.
+type rule func(*Evidence) []cause
+
+// applyRules returns the causes that the rules for the run's ending find.
 func (e *Evidence) applyRules() (found []cause) {
-	for _, rule := range rules {
+	table := rules
+	switch {
+	case e.played != nil:
+		table = rulesInVirtualTime
+	case e.isVoid:
+		table = []rule{failure}
+	case e.endedByError():
+		table = rulesAfterError
+	}
+	for _, rule := range table {
 		found = append(found, rule(e)...)
 	}
 	return found
 }
 
-// cause is a reason for a verdict, with what decide needs to know about it. Its Op may be the
+// cause is a reason for a verdict, with what weigh needs to know about it. Its Op may be the
 // operation that shows it best; the diagnosis then quotes that operation's messages.
 type cause struct {
 	report.Cause
@@ -71,10 +103,9 @@ const (
 type timing int
 
 const (
-	anySpeed    timing = iota // the cause counts on any machine
-	loadInTime                // the nodes must have had the time to reply during the load
-	endInTime                 // they must have had the time to reply after the load
-	convergence               // the same, and no error must have cut the test short
+	anySpeed   timing = iota // the cause counts on any machine
+	loadInTime               // the nodes must have had the time to reply during the load
+	endInTime                // they must have had the time to reply after the load
 )
 
 // testRule returns the subject for a rule of a test. results.json stores the name.

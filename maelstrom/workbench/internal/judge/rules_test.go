@@ -81,8 +81,8 @@ func TestStrictAnomalies(t *testing.T) {
 func TestOnlyLateAnomaliesRestOnTiming(t *testing.T) {
 	t.Parallel()
 	for names, want := range map[[2]string]timing{
-		{sets.Lost, checker.SilentNode}:     convergence,
-		{counters.Lost, counters.Disagree}:  convergence,
+		{sets.Lost, checker.SilentNode}:     endInTime,
+		{counters.Lost, counters.Disagree}:  endInTime,
 		{sets.Lost, sets.Forgotten}:         anySpeed,
 		{counters.Twice, counters.Disagree}: anySpeed,
 	} {
@@ -109,8 +109,9 @@ func TestUnknownVerdictSaysWhatTheCheckerLacked(t *testing.T) {
 }
 
 func TestNoSuccess(t *testing.T) {
-	const failed = "write, read missing, read unavailable, read unavailable"
+	failed := "write, read missing," + often("read unavailable")
 	const breach = "no-success invalid/invalid #2"
+	const chance = "no-success invalid/unknown"
 	acceptsEmpty := func(e *Evidence) { e.Test.Rules.AcceptsEmpty = true }
 	checkRule(t, noSuccess, map[string]ruleCase{
 		"each succeeds once":   {evidenceOf("write, read timeout, read, crash"), ""},
@@ -125,8 +126,18 @@ func TestNoSuccess(t *testing.T) {
 		"the same with quirks": {evidenceOf(failed, rejectedLine, quirks), breach},
 		"aborted":              {evidenceOf(failed, aborted), ""},
 		"its reply is wrong":   {evidenceOf("write, read malformed"), ""},
-		"another one is wrong": {evidenceOf(failed+", write malformed", mildLine), breach},
-		"both succeed":         {evidenceOf("write, write malformed"), ""},
+		"another one is wrong": {evidenceOf(failed+"write malformed", mildLine), breach},
+		"no cas matches":       {evidenceOf("write," + often("cas mismatch")), chance},
+		"a few fail":           {evidenceOf("write, read timeout, read timeout"), chance},
+		"most others fail too": {evidenceOf(often("write timeout") + failed), chance},
+		"a missing handler":    {evidenceOf("write, write, read unsupported"), breach},
+		"a malformed reply":    {evidenceOf("write, write, read malformed", quirks), breach},
+		"nothing is served":    {evidenceOf("write timeout, write timeout, read timeout"), breach},
+		"chance hides nothing": {evidenceOf("read, cas missing," + often("write timeout")), breach},
+		"matches are lost": {
+			evidenceOf("write, write," + often("cas timeout, cas mismatch, cas mismatch")), breach,
+		},
+		"both succeed": {evidenceOf("write, write malformed"), ""},
 	})
 }
 
@@ -255,18 +266,6 @@ func TestViolations(t *testing.T) {
 			plain + " #1, " + plain + " #2 blocking",
 		},
 	})
-}
-
-func TestViolatedCountsForTheVerdict(t *testing.T) {
-	t.Parallel()
-	for e, want := range map[*Evidence]bool{
-		evidenceOf("read"): false, evidenceOf("read", mildLine): true,
-		evidenceOf("read malformed"): true, evidenceOf("read malformed", quirks): false,
-	} {
-		if e.Violated() != want {
-			t.Errorf("%+v: want %v", e, want)
-		}
-	}
 }
 
 func TestChangedCourse(t *testing.T) {

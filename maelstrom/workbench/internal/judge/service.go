@@ -2,7 +2,6 @@ package judge
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 
 	"maelraft/maelstrom/workbench/checker"
@@ -10,99 +9,9 @@ import (
 	"maelraft/maelstrom/workbench/history"
 	"maelraft/maelstrom/workbench/internal/observe"
 	"maelraft/maelstrom/workbench/internal/subject"
-	"maelraft/maelstrom/workbench/protocol"
-	"maelraft/maelstrom/workbench/workload"
 )
 
 // This file has the rules on whether the nodes have served their clients.
-
-// noOperations is the cause of the verdict on an empty history.
-var noOperations = forBoth(testRule("no-operations"), checker.Unknown, "no operation was issued")
-
-// noSuccess is Maelstrom's rule that every function that was invoked must succeed at least once.
-func noSuccess(e *Evidence) []cause {
-	h := e.History
-	if len(h.Ops) == 0 && e.Test.Rules.AcceptsEmpty {
-		return nil
-	}
-	if !e.needsSuccess() || e.distortsSuccess() {
-		return nil
-	}
-	if len(h.Ops) == 0 {
-		return []cause{noOperations}
-	}
-	f, tried := firstWithoutSuccess(h.Ops)
-	if tried == nil {
-		return nil
-	}
-	op := mostTelling(tried)
-	c := forBoth(testRule("no-success"), checker.Invalid, fmt.Sprintf(
-		"no %s operation succeeded (%d tried): %s", f, len(tried), workload.Trouble(op)))
-	c.Op = op
-	c.timing = endInTime
-	if len(neverSucceeded(InPhase(h.Ops, history.Load))) > 0 {
-		c.timing = loadInTime // the load alone breaks the rule
-	}
-	return []cause{c}
-}
-
-// needsSuccess reports whether noSuccess applies to a test.
-func (e *Evidence) needsSuccess() bool {
-	h := e.History
-	switch {
-	case len(e.Test.Load.Scenarios) > 0, e.Test.Rules.SafetyOnly:
-		return false // the test denies clients service on purpose
-	case e.stored.Run != nil:
-		return false // the test has applied the rule, and recorded the cause
-	case h.Incomplete != "":
-		return false // the successes may be in the missing part
-	case h.Foreign:
-		return len(h.Ops) == 0 && len(h.Notes) == 0 // other tools lack the rule
-	}
-	return true
-}
-
-// distortsSuccess reports whether the strict rules may be why a function never succeeded. A
-// malformed reply makes only its own operation fail.
-func (e *Evidence) distortsSuccess() bool {
-	if !e.departsFromMaelstrom() {
-		return false
-	}
-	isSkippedLine := func(v *protocol.Violation) bool {
-		return isRejected(v) && e.Violations.OpOf(v) == nil
-	}
-	if e.Aborted || slices.ContainsFunc(e.Violations.Kept(), isSkippedLine) {
-		return true
-	}
-	_, tried := firstWithoutSuccess(e.History.Ops)
-	return tried == nil || mostTelling(tried).Code == history.Malformed
-}
-
-func isPlannedCrash(o *history.Op) bool { return o.Entry().F == figures.PlannedCrash }
-
-// neverSucceeded returns the operations of each function that has no success among them.
-func neverSucceeded(ops []*history.Op) []*history.Op {
-	succeeded := map[string]bool{figures.PlannedCrash: true}
-	for _, o := range ops {
-		if o.Outcome == history.OK {
-			succeeded[o.Entry().F] = true
-		}
-	}
-	return slices.DeleteFunc(slices.Clone(ops),
-		func(o *history.Op) bool { return succeeded[o.Entry().F] })
-}
-
-// firstWithoutSuccess returns the first of those functions by name, and its operations.
-func firstWithoutSuccess(ops []*history.Op) (f string, tried []*history.Op) {
-	byFunction := map[string][]*history.Op{}
-	for _, o := range neverSucceeded(ops) {
-		byFunction[o.Entry().F] = append(byFunction[o.Entry().F], o)
-	}
-	if len(byFunction) > 0 {
-		f = slices.Min(slices.Collect(maps.Keys(byFunction)))
-	}
-	return f, byFunction[f]
-}
 
 // lowAvailability applies --availability, the minimum fraction of ok operations. Maelstrom includes
 // kafka's planned crashes in the total, so its fraction never reaches 1; the strict verdict

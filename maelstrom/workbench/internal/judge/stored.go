@@ -9,13 +9,11 @@ import (
 	"maelraft/maelstrom/workbench/internal/resultfile"
 	"maelraft/maelstrom/workbench/internal/spec"
 	"maelraft/maelstrom/workbench/internal/subject"
-	"maelraft/maelstrom/workbench/report"
 )
 
 // Stored is a history from a file, with what the directory of its run records.
 type Stored struct {
 	History *history.History
-	Checked checker.Result // see Check
 	// Run is the result of a test of the bench, or nil. A test judges more than its history shows
 	// (protocol violations, availability, mute nodes, crashes), so its causes are taken over.
 	Run *resultfile.Run
@@ -30,15 +28,11 @@ type Stored struct {
 	Crash   string
 }
 
-// Causes returns the causes of the history's verdicts.
-func (s Stored) Causes() report.Causes {
-	e := &Evidence{History: s.History, checked: s.Checked, raft: s.Raft, isFile: true, stored: s}
+// Evidence returns the history as evidence for Decide.
+func (s Stored) Evidence() *Evidence {
+	e := &Evidence{History: s.History, raft: s.Raft, isFile: true, stored: s}
 	e.Test.Rules = spec.Rules{LeastOK: s.LeastOK, CountsFinals: true}
-	if s.Run == nil && !s.History.Foreign { // a run has recorded its violations
-		e.noteMalformed()
-	}
-	causes, _ := e.decide(e.applyRules(), true)
-	return causes
+	return e
 }
 
 // crashedJepsenRun reports a run of Jepsen that did not finish.

@@ -10,13 +10,23 @@ import (
 	"maelraft/maelstrom/workbench/history"
 	"maelraft/maelstrom/workbench/internal/resultfile"
 	"maelraft/maelstrom/workbench/internal/subject"
+	"maelraft/maelstrom/workbench/report"
 )
 
 // fileOf returns a history from a file, with the checker's result after some edits.
-func fileOf(s Stored, script string, edits ...edit) Stored {
-	e := evidenceOf(script, edits...)
-	s.History, s.Checked = e.History, e.checked
-	return s
+func fileOf(s Stored, script string, edits ...edit) *Evidence {
+	live := evidenceOf(script, edits...)
+	s.History = live.History
+	e := s.Evidence()
+	e.checked = live.checked
+	return e
+}
+
+// causesOf returns the causes in the order of their ranks.
+func causesOf(e *Evidence) report.Causes {
+	e.complete(e.checked)
+	causes, _ := e.weigh(e.applyRules())
+	return causes
 }
 
 // runOf returns the directory of a run that has recorded some causes.
@@ -31,19 +41,19 @@ func checkFiles(t *testing.T, cases map[string]storedCase) {
 	t.Helper()
 	t.Parallel()
 	for name, c := range cases {
-		if got := describe(c.stored.Causes()); got != c.want {
+		if got := describe(causesOf(c.stored)); got != c.want {
 			t.Errorf("%s:\n got %q\nwant %q", name, got, c.want)
 		}
 	}
 }
 
 type storedCase struct {
-	stored Stored
+	stored *Evidence
 	want   string
 }
 
 func TestRulesForAHistoryAlone(t *testing.T) {
-	const unread = "write, read timeout"
+	unread := "write," + often("read timeout")
 	foreign := func(e *Evidence) { e.History.Foreign = true }
 	cut := func(e *Evidence) { e.History.Incomplete = "it has no end" }
 	faulted := func(e *Evidence) { e.History.Notes = []history.Note{{}} }
@@ -82,6 +92,8 @@ func TestRulesForAStoredRun(t *testing.T) {
 	giveUp := func(e *Evidence) { e.checked.Strict.GiveUp("as the check says it") }
 	excused, unchecked := runOf(mute), runOf(crash)
 	excused.Run.Excused = true
+	quirky := runOf(crash)
+	quirky.Run.Quirks = true
 	unchecked.Run.Checked.Official.Verdict = checker.Unknown
 	unchecked.Run.Checked.Strict.Verdict = checker.Unknown
 	checkFiles(t, map[string]storedCase{
@@ -98,7 +110,14 @@ func TestRulesForAStoredRun(t *testing.T) {
 			fileOf(excused, "read", strictly("G0")), "mute-node valid/invalid, G0 valid/invalid",
 		},
 		"aborted": {
-			fileOf(unchecked, "read", strictly("G0")), "failure unknown/unknown, G0 valid/unknown",
+			fileOf(unchecked, "read", strictly("G0")), "failure unknown/unknown, G0 valid/invalid",
+		},
+		"aborted before its final phase": {
+			fileOf(runOf(crash), "read", strictly(lost)), "failure unknown/unknown",
+		},
+		"aborted by Maelstrom's rules": {
+			fileOf(quirky, "read", strictly("G0"), officially("G0")),
+			"failure unknown/unknown, G0 valid/invalid",
 		},
 		"an empty graph": {fileOf(runOf(), "read", strictly(empty)), empty + " valid/invalid"},
 		"denied": {
@@ -121,8 +140,8 @@ func TestExcuseOfAStoredRunCoversEveryTiming(t *testing.T) {
 	t.Parallel()
 	e := &Evidence{isFile: true, stored: runOf()}
 	e.stored.Run.Excused = true
-	for _, timing := range []timing{anySpeed, loadInTime, endInTime, convergence} {
-		if e.lackedTimeFor(cause{timing: timing}, true) != (timing != anySpeed) {
+	for _, timing := range []timing{anySpeed, loadInTime, endInTime} {
+		if e.lackedTimeFor(cause{timing: timing}) != (timing != anySpeed) {
 			t.Errorf("timing %d", timing)
 		}
 	}
@@ -159,7 +178,7 @@ func TestCheckShowsTheFirstLineOfACrash(t *testing.T) {
 	crashed := releasedRun(checker.Unknown,
 		"node n0 ended.\nIts last stderr lines:\n  oops", "more")
 	want := []string{"node n0 ended. (results.json has the details)", "more"}
-	if got := fileOf(crashed, "").Causes().Reasons(false); !slices.Equal(got, want) {
+	if got := causesOf(fileOf(crashed, "")).Reasons(false); !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
@@ -176,11 +195,11 @@ func TestOtherModelsReplaceStoredAnomalies(t *testing.T) {
 		{[]string{"G2-item (3)", "a node was mute"}, true, checker.Invalid},
 	} {
 		s := fileOf(releasedRun(checker.Invalid, c.reasons...), "")
-		s.OtherModels = c.otherModels
-		s.Run.Checked.Strict = resultfile.Reading{
+		s.stored.OtherModels = c.otherModels
+		s.stored.Run.Checked.Strict = resultfile.Reading{
 			Verdict: checker.Invalid, Counts: map[string]int{"G2-item": 3},
 		}
-		if got := s.Causes().Verdict(false); got != c.want {
+		if got := causesOf(s).Verdict(false); got != c.want {
 			t.Errorf("%+v: %s", c, got)
 		}
 	}

@@ -22,16 +22,6 @@ func (e *Evidence) noteMalformed() {
 	}
 }
 
-// Violated reports whether a node has committed a protocol violation that counts for the verdict.
-func (e *Evidence) Violated() bool {
-	hasViolation := func(o *history.Op) bool {
-		_, found := o.Violation()
-		return found
-	}
-	violated := e.Violations.Total() > 0 || slices.ContainsFunc(e.History.Ops, hasViolation)
-	return violated && !e.Test.Rules.Quirks
-}
-
 // violations reports the first violation of each rule of the protocol. They may explain the other
 // causes if the bench has rejected a line, a node was mute, or an error has ended the test.
 func violations(e *Evidence) (all []cause) {

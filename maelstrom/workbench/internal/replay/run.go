@@ -156,10 +156,30 @@ func (r *Run) finding() *virtual.Finding {
 // inconclusive makes the verdict unknown.
 func (r *Run) Judge(seed uint64, postponed, inconclusive []string) store.Result {
 	result := report.Result{Workload: options.LinKV, Seed: seed, Figures: r.facts().Measure()}
-	judge.Played(&result, r.evidence(), r.checked, postponed, inconclusive)
+	played := judge.Played{
+		History: r.cluster.History(), Result: r.checked,
+		Postponed: postponed, Inconclusive: inconclusive,
+	}
+	judge.Decide(&result, played.Evidence(), r.checked.Checked)
+	diagnosis.Explain(&result, r.evidence())
+	r.describeOwn(result.Findings)
 	r.adviseOnRetries(result.Findings)
 	r.adviseOnDrift(result.Findings)
 	return store.Result{Result: result}
+}
+
+// describeOwn completes the findings that only virtual time has, which bring their own advice.
+func (r *Run) describeOwn(findings []report.Finding) {
+	for _, own := range r.checked.Findings {
+		about, isOwn := judge.VirtualSubject(own)
+		for i := range findings {
+			if f := &findings[i]; isOwn && f.Subject.Is(about) {
+				f.Name = own.Rule
+				f.Evidence = own.Proof
+				f.Advice = own.Advice
+			}
+		}
+	}
 }
 
 // evidence returns what the diagnosis gets to see.

@@ -17,8 +17,13 @@ func MissedCauses(missed []string, verdict checker.Verdict) report.Causes {
 	return all
 }
 
-// WasAborted reports whether the test ended without any verdict, as it does when a node crashes.
+// WasAborted reports whether an error has ended the test, as the crash of a node does.
 func (r *Run) WasAborted() bool {
+	isFailure := func(c report.Cause) bool { return c.Subject.Kind == subject.Failure }
+	if slices.ContainsFunc(r.Causes, isFailure) {
+		return true
+	}
+	// Releases 1 to 6 store no subjects, and did not check the history of such a test.
 	isUnknown := r.Strict == checker.Unknown && r.Official == checker.Unknown
 	isUnchecked := r.Checked.Strict.Verdict == checker.Unknown &&
 		r.Checked.Official.Verdict == checker.Unknown

@@ -2,81 +2,102 @@ package run
 
 import (
 	"context"
+	"path/filepath"
 
 	"maelraft/maelstrom/internal/base/printable"
 	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/internal/diagnosis"
 	"maelraft/maelstrom/workbench/internal/judge"
 	"maelraft/maelstrom/workbench/internal/store"
 	"maelraft/maelstrom/workbench/report"
 )
 
-// conclude checks the finished history, computes the statistics, and prints and stores the result.
+// conclude checks the finished history, has the judge decide, and prints and stores the result. It
+// returns the error that has left the test without a verdict, if there is one.
 func (b *bench) conclude(ctx context.Context) (store.Result, error) {
-	b.out.Doing("Checking %s ...", printable.Count(len(b.History.Ops), "operation", "operations"))
+	if b.Failure == nil {
+		ops := printable.Count(len(b.History.Ops), "operation", "operations")
+		b.out.Doing("Checking %s ...", ops)
+	}
 	if b.cluster != nil {
 		b.AllMessages = b.cluster.Net.Snapshot()
 	}
+	b.AlwaysSaturated = b.starved()
 	r := b.measure()
 	checked, err := judge.Check(ctx, b.workload, b.History)
 	if err != nil {
 		return r, err
 	}
-	b.Judge(&r.Result, checked)
+	hasVerdict := judge.Decide(&r.Result, &b.Evidence, checked)
+	Explain(&r, &b.Evidence)
+	switch {
+	case !hasVerdict:
+		b.presentAborted(&r)
+		return r, b.Failure
+	case b.Failure != nil && b.End == 0 && r.Verdict == checker.Unknown:
+		b.presentUnstarted(&r)
+	default:
+		b.present(&r)
+	}
+	return r, nil
+}
+
+// Explain adds evidence and advice to a result that has been decided. The journal of a running
+// cluster is of no use for that, because it lacks the messages between the nodes.
+func Explain(r *store.Result, e *judge.Evidence) {
+	run := diagnosis.Run{
+		History: e.History, Failure: r.Failure, Stalls: e.Stalls, Stopped: e.Stopped,
+	}
+	if nodes := e.Test.Nodes; nodes.Cluster == nil {
+		run.Dir = e.Dir
+		run.LogDir = filepath.Join(e.Dir, store.LogsDir)
+		run.Storage = nodes.Storage
+		run.HasNodeArgs = len(nodes.Args) > 0
+		run.LacksDataFlag = e.Test.Output.AsMaelstrom
+	}
+	diagnosis.Explain(&r.Result, run)
+}
+
+// present stores and prints the result of a test with a verdict.
+func (b *bench) present(r *store.Result) {
 	if r.Verdict != checker.Valid && b.cluster != nil {
 		r.Stderr = b.cluster.LastWords() // a thread may have crashed while the process kept running
 	}
-	b.store(&r)
+	b.store(r)
 	if r.Busy != "" && r.Verdict != checker.Unknown { // otherwise it is among the reasons
 		b.out.Say("Note: %s", r.Busy)
 	}
-	b.presenter.conclude(r)
-	return r, ctx.Err()
+	b.presenter.conclude(*r)
 }
 
-// giveUp stores the partial result of a test that an error aborted.
-func (b *bench) giveUp(err error) store.Result {
-	b.Failure = err
-	r := b.measure()
-	b.GiveUp(&r.Result, b.starved())
-	if r.Raft != nil {
-		b.out.ReportRaft(r.Raft)
-	}
-	b.store(&r)
-	b.presenter.giveUp(r)
-	return r
-}
-
-// abort ends a test that an error leaves without a verdict.
-func (b *bench) abort(err error) (store.Result, error) {
-	r := b.giveUp(err)
+// presentAborted is present for a test without a verdict.
+func (b *bench) presentAborted(r *store.Result) {
+	b.presentPartial(r)
 	if !b.Test.Caller.Answers {
-		b.Test.Caller.Fail(err)
+		b.Test.Caller.Fail(b.Failure)
 	}
 	b.presenter.answer(r.AnswerWithoutVerdict())
-	return r, err
 }
 
-// concludeBusy ends a test after an error that MayBeStarvation accepts. The verdict is unknown,
-// unless the load has started and its history has a safety anomaly.
-func (b *bench) concludeBusy(ctx context.Context, err error) (store.Result, error) {
-	if b.End > 0 {
-		b.Failure = err
-		return b.conclude(ctx)
-	}
-	return b.concludeUnstarted(err), nil
-}
-
-// concludeUnstarted ends a test whose nodes did not start, on a machine that was too busy or
-// without the io_uring that they asked for. The verdict is unknown.
-func (b *bench) concludeUnstarted(err error) store.Result {
+// presentUnstarted is present for a test whose nodes did not start, on a machine that was too busy
+// or without the io_uring that they asked for.
+func (b *bench) presentUnstarted(r *store.Result) {
 	if !b.out.Brief() {
-		b.out.Say("Inconclusive: %s", err.Error())
+		b.out.Say("Inconclusive: %s", b.Failure.Error())
 	}
-	r := b.giveUp(err)
+	b.presentPartial(r)
 	a := r.AnswerWithoutVerdict()
 	a.Verdict = r.Verdict
 	b.presenter.answer(a)
-	return r
+}
+
+// presentPartial stores a result that has no figures worth printing.
+func (b *bench) presentPartial(r *store.Result) {
+	if r.Raft != nil {
+		b.out.ReportRaft(r.Raft)
+	}
+	b.store(r)
+	b.presenter.giveUp(*r)
 }
 
 // store writes report.html and results.json. A write error is only a warning: it does not change

@@ -60,8 +60,8 @@ func (p maelstromPresenter) conclude(r store.Result) {
 }
 
 func (p maelstromPresenter) giveUp(r store.Result) {
-	for _, more := range r.Reasons[1:] {
-		p.b.out.Say("Note: %s", more)
+	for _, note := range r.NotesOnError() {
+		p.b.out.Say("Note: %s", note)
 	}
 	p.b.out.Say("There is no verdict. Partial report: %s. Node logs (stderr): %s",
 		p.b.dir.File(report.PageFile), p.b.dir.File(store.LogsDir))

@@ -2,7 +2,6 @@ package run
 
 import (
 	"context"
-	"errors"
 	"io"
 	"os"
 	"path/filepath"
@@ -152,29 +151,7 @@ func (b *bench) run(ctx context.Context) (_ store.Result, err error) {
 	b.History = b.load.History()
 	defer b.out.Clear()
 	defer b.dir.Warn(b.out) // the report may have filled the disk, in jepsen.log
-	return b.finish(ctx, err)
-}
-
-// finish ends a test for which b.test returned err. The test gets a verdict in spite of an error
-// if a node has violated the protocol or has not survived a power cut, if the user interrupted the
-// load, or if starvation or the lack of io_uring may have caused the error.
-func (b *bench) finish(ctx context.Context, err error) (store.Result, error) {
-	violation, malformed := (*protocol.Violation)(nil), (*workload.Malformed)(nil)
-	b.Stopped = ctx.Err() != nil && b.End > 0
-	b.Aborted = errors.As(err, &violation) || errors.As(err, &malformed)
-	switch badOption := (*members.OptionError)(nil); {
-	case err == nil || b.Stopped || b.Aborted:
-	case ctx.Err() != nil || errors.As(err, &badOption):
-		return b.abort(err)
-	case b.Violated() || b.IsCrashAfterLoss(err):
-		b.Aborted, b.Failure = true, err
-	case b.RefusedRing && b.End == 0:
-		return b.concludeUnstarted(err), nil
-	case b.MayBeStarvation(err):
-		return b.concludeBusy(context.WithoutCancel(ctx), err)
-	default:
-		return b.abort(err)
-	}
+	b.RecordEnding(err, ctx.Err() != nil)
 	return b.conclude(context.WithoutCancel(ctx))
 }
 

@@ -232,7 +232,7 @@ func stageVerdict(checks course.Checks, results []store.Result) checker.Verdict 
 	switch n := len(results); {
 	case checks.Passed():
 		return checker.Valid
-	case n > 0 && isExcusable(results[n-1]) && checks.MayBeSlow(results[n-1].Result):
+	case n > 0 && isExcusable(results[n-1]) && checks.MayBeSlow():
 		return checker.Unknown
 	}
 	return checker.Invalid

@@ -8,6 +8,7 @@ import (
 
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/internal/spec"
+	"maelraft/maelstrom/workbench/internal/subject"
 	"maelraft/maelstrom/workbench/report"
 )
 
@@ -42,10 +43,7 @@ func (r Result) Answer() report.Answer {
 func (r Result) AnswerWithoutVerdict() report.Answer {
 	a := r.Answer()
 	a.Verdict, a.Scope = "", ""
-	a.Notes = r.Faults.GuessNotes()
-	if len(r.Reasons) > 1 { // the first is the error
-		a.Notes = append(a.Notes, r.Reasons[1:]...)
-	}
+	a.Notes = append(r.Faults.GuessNotes(), r.NotesOnError()...)
 	// By Maelstrom's rules a violation decides nothing, but it may have caused the error.
 	if len(r.Violations) > 0 && !strings.Contains(a.Finding.Text, r.Violations[0].Why) {
 		v := r.Violations[0]
@@ -54,4 +52,18 @@ func (r Result) AnswerWithoutVerdict() report.Answer {
 	}
 	a.Notes = append(a.Notes, "Node logs (stderr): "+filepath.Join(r.Store, LogsDir))
 	return a
+}
+
+// NotesOnError returns what the causes add to the error that has aborted a test.
+func (r Result) NotesOnError() (notes []string) {
+	for _, c := range r.Causes {
+		switch {
+		case c.Subject.Kind == subject.Failure, c.Subject.Kind == subject.Protocol:
+		case c.Strict == checker.Invalid: // the test has Maelstrom's rules
+			notes = append(notes, "The strict rules reject the test so far: "+c.Text+".")
+		default:
+			notes = append(notes, c.Text)
+		}
+	}
+	return notes
 }

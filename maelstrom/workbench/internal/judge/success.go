@@ -1,0 +1,148 @@
+package judge
+
+import (
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+
+	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/figures"
+	"maelraft/maelstrom/workbench/history"
+	"maelraft/maelstrom/workbench/protocol"
+	"maelraft/maelstrom/workbench/workload"
+)
+
+// This file has the rule that each type of request must succeed at least once.
+
+// noOperations is the cause of the verdict on an empty history.
+var noOperations = forBoth(testRule("no-operations"), checker.Unknown, "no operation was issued")
+
+// noSuccess is Maelstrom's rule that every function that was invoked must succeed at least once.
+func noSuccess(e *Evidence) []cause {
+	h := e.History
+	if len(h.Ops) == 0 && e.Test.Rules.AcceptsEmpty {
+		return nil
+	}
+	if !e.needsSuccess() || e.distortsSuccess() {
+		return nil
+	}
+	if len(h.Ops) == 0 {
+		return []cause{noOperations}
+	}
+	failed := withoutSuccess(h.Ops)
+	for _, tried := range failed {
+		if !mayBeChance(tried, h.Ops) {
+			return []cause{neverSucceeds(tried, h.Ops)}
+		}
+	}
+	if len(failed) == 0 {
+		return nil
+	}
+	c := forOfficial(testRule("no-success"), checker.Invalid, fmt.Sprintf(
+		"no %s operation succeeded (%d tried), which may be chance; test for longer or at a "+
+			"higher --rate", failed[0][0].Entry().F, len(failed[0])))
+	c.Strict = checker.Unknown
+	return []cause{c}
+}
+
+// neverSucceeds returns the cause for the operations of one function, which have all failed.
+func neverSucceeds(tried, all []*history.Op) cause {
+	op := mostTelling(unserved(tried))
+	c := forBoth(testRule("no-success"), checker.Invalid, fmt.Sprintf(
+		"no %s operation succeeded (%d tried): %s", op.Entry().F, len(tried), workload.Trouble(op)))
+	c.Op = op
+	switch {
+	case op.Code.RejectsRequest():
+	case len(neverSucceeded(InPhase(all, history.Load))) > 0:
+		c.timing = loadInTime // the load alone breaks the rule
+	default:
+		c.timing = endInTime
+	}
+	return c
+}
+
+// leastChance is the probability below which bad luck is no explanation.
+const leastChance = 1e-4
+
+// mayBeChance reports whether a correct cluster may have had no success with the operations of one
+// function. It may have had to refuse them, as it does a cas that does not match; the checker
+// judges those replies. And a few may have failed as other requests did, as during an election.
+func mayBeChance(tried, all []*history.Op) bool {
+	failed := unserved(tried)
+	if len(failed) == 0 {
+		return true
+	}
+	isDefect := func(o *history.Op) bool {
+		return o.Code.RejectsRequest() || o.Code == history.Malformed
+	}
+	if slices.ContainsFunc(failed, isDefect) || !slices.ContainsFunc(all, (*history.Op).Served) {
+		return false
+	}
+	others := len(all) - len(tried)
+	othersFailed := len(unserved(all)) - len(failed)
+	failureRate := float64(othersFailed+1) / float64(others+2) // Laplace's estimate is never 0 or 1
+	return math.Pow(failureRate, float64(len(failed))) >= leastChance
+}
+
+func unserved(ops []*history.Op) []*history.Op {
+	return slices.DeleteFunc(slices.Clone(ops), (*history.Op).Served)
+}
+
+// needsSuccess reports whether noSuccess applies to a test.
+func (e *Evidence) needsSuccess() bool {
+	h := e.History
+	switch {
+	case len(e.Test.Load.Scenarios) > 0, e.Test.Rules.SafetyOnly:
+		return false // the test denies clients service on purpose
+	case e.stored.Run != nil:
+		return false // the test has applied the rule, and recorded the cause
+	case h.Incomplete != "":
+		return false // the successes may be in the missing part
+	case h.Foreign:
+		return len(h.Ops) == 0 && len(h.Notes) == 0 // other tools lack the rule
+	}
+	return true
+}
+
+// distortsSuccess reports whether the strict rules may be why a function never succeeded. A
+// malformed reply makes only its own operation fail.
+func (e *Evidence) distortsSuccess() bool {
+	if !e.departsFromMaelstrom() {
+		return false
+	}
+	isSkippedLine := func(v *protocol.Violation) bool {
+		return isRejected(v) && e.Violations.OpOf(v) == nil
+	}
+	if e.Aborted || slices.ContainsFunc(e.Violations.Kept(), isSkippedLine) {
+		return true
+	}
+	failed := withoutSuccess(e.History.Ops)
+	return len(failed) > 0 && mostTelling(failed[0]).Code == history.Malformed
+}
+
+func isPlannedCrash(o *history.Op) bool { return o.Entry().F == figures.PlannedCrash }
+
+// neverSucceeded returns the operations of each function that has no success among them.
+func neverSucceeded(ops []*history.Op) []*history.Op {
+	succeeded := map[string]bool{figures.PlannedCrash: true}
+	for _, o := range ops {
+		if o.Outcome == history.OK {
+			succeeded[o.Entry().F] = true
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(ops),
+		func(o *history.Op) bool { return succeeded[o.Entry().F] })
+}
+
+// withoutSuccess groups those operations by function, in the order of the functions' names.
+func withoutSuccess(ops []*history.Op) (groups [][]*history.Op) {
+	byFunction := map[string][]*history.Op{}
+	for _, o := range neverSucceeded(ops) {
+		byFunction[o.Entry().F] = append(byFunction[o.Entry().F], o)
+	}
+	for _, f := range slices.Sorted(maps.Keys(byFunction)) {
+		groups = append(groups, byFunction[f])
+	}
+	return groups
+}
