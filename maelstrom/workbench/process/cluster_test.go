@@ -156,3 +156,30 @@ func TestViolationNamesRestart(t *testing.T) {
 		}
 	}
 }
+
+// The system forgets the CPU time of a process that has exited, be it the node or its child.
+func TestProcessorTimeNeverDecreases(t *testing.T) {
+	var measured, most time.Duration
+	p := &process{Running: &Running{Processor: func() time.Duration { return measured }}}
+	for _, measured = range []time.Duration{5, 2, 7, 0} {
+		most = max(most, measured)
+		if got := p.processor(); got != most {
+			t.Errorf("got %v, want %v", got, most)
+		}
+	}
+}
+
+func TestCrashedNodeHasItsProcessorTime(t *testing.T) {
+	t.Parallel()
+	const script = "i=0; while [ $i -lt 20000 ]; do i=$((i+1)); done"
+	node, err := Program("/bin/sh")("n0", []string{"-c", script})
+	if err != nil {
+		t.Fatal(err)
+	}
+	node.Wait()
+	if spent := node.Processor(); spent <= 0 {
+		t.Errorf("got %v", spent)
+	}
+	node.Kill()
+	_, _, _ = node.Stdin.Close(), node.Stdout.Close(), node.Stderr.Close()
+}

@@ -111,13 +111,19 @@ type process struct {
 	printedInitOK atomic.Bool
 	// replaces reports that the node has had an earlier process.
 	replaces bool
-	// spent is the CPU time that the process had used when it was stopped, in nanoseconds.
-	spent atomic.Int64
+	// spent is the largest CPU time that was measured. measuring guards it.
+	spent     time.Duration
+	measuring sync.Mutex
 }
 
-// processor returns the CPU time of the process, even after it was stopped.
+// processor returns the CPU time of the process. It never decreases, although the system forgets
+// the time of a process or a child that has exited.
 func (p *process) processor() time.Duration {
-	return max(p.Processor(), time.Duration(p.spent.Load()))
+	measured := p.Processor()
+	p.measuring.Lock()
+	defer p.measuring.Unlock()
+	p.spent = max(p.spent, measured)
+	return p.spent
 }
 
 // start starts a node under the name id.
@@ -182,7 +188,7 @@ func (p *process) stop() {
 // kill kills the node's processes, and reads its stderr to the end.
 func (p *process) kill() {
 	p.killed.Do(func() { // the process ID may be reused
-		p.spent.Store(int64(p.Processor()))
+		p.processor() // the last chance to measure it
 		p.Kill()
 		if p.err() == nil { // otherwise it may never exit
 			<-p.exited

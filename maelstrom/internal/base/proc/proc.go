@@ -26,6 +26,8 @@ type Process struct {
 	killed  atomic.Bool
 	pause   atomic.Pointer[[]int] // the processes that the current pause has stopped, or nil
 	failure atomic.Pointer[error]
+
+	spentAtExit atomic.Int64 // the CPU time that Wait has found, in nanoseconds
 }
 
 // ErrFormat is the error of Start for a file whose format the system cannot execute.
@@ -67,6 +69,9 @@ func Start(dir, bin string, args, env []string) (*Process, error) {
 // called exactly once.
 func (p *Process) Wait() string {
 	_ = p.cmd.Wait() // its error repeats the state
+	if state := p.cmd.ProcessState; state != nil && !p.killed.Load() {
+		p.spentAtExit.Store(int64(state.UserTime() + state.SystemTime()))
+	}
 	return explainExit(p.cmd)
 }
 

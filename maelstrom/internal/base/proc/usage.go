@@ -18,7 +18,7 @@ func (p *Process) ProcessorTime() (sum time.Duration) {
 	for _, e := range p.members(0) {
 		sum += e.cpu
 	}
-	return sum
+	return max(sum, time.Duration(p.spentAtExit.Load())) // a crashed process is no longer listed
 }
 
 // members lists the node's processes as they were at most maxAge ago.
