@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"maelraft/maelstrom/internal/base/printable"
+	"maelraft/maelstrom/workbench/internal/faultplan"
 	"maelraft/maelstrom/workbench/members"
 )
 
@@ -18,12 +18,26 @@ type Disks struct {
 	Lost map[string]int64 `json:"lost_bytes,omitempty"`
 	// Kept says for some files why the bench did not know what was durable, and so took nothing.
 	Kept map[string]string `json:"kept,omitempty"`
+	// MayHideLoss is the first file in Kept that had data which may not have been durable, or "".
+	MayHideLoss string `json:"may_hide_loss,omitempty"`
+	// Outside is the path of a file that a node has written outside its directory while it served,
+	// or "".
+	Outside string `json:"outside,omitempty"`
+	// Checked reports that some power cut knew what was durable in a file that its node had written
+	// while it served. GaveUp reports that the bench could not complete some power cut.
+	Checked bool `json:"checked,omitempty"`
+	GaveUp  bool `json:"gave_up,omitempty"`
 	// HadFiles reports that some power cut has found a file in its node's directory.
 	HadFiles bool `json:"had_files,omitempty"`
-	// Wiped lists the nodes whose directories were emptied.
-	Wiped []string `json:"wiped,omitempty"`
+	// Wiped lists the nodes that a wipe has hit. Deleted has those that lost data in some wipe, and
+	// Empty those that had none in some wipe.
+	Wiped   []string `json:"wiped,omitempty"`
+	Deleted []string `json:"deleted,omitempty"`
+	Empty   []string `json:"empty,omitempty"`
 	// DelayedSyncs counts the syncs on slow disks.
 	DelayedSyncs int `json:"delayed_syncs,omitempty"`
+	// Undelayed reports that a node whose disk was slow has opened a file with O_SYNC or O_DSYNC.
+	Undelayed bool `json:"undelayed,omitempty"`
 	// HasLost says for each node and each of its power cuts whether that has lost data. A sum of
 	// tests lacks it.
 	HasLost map[string][]bool `json:"-"`
@@ -33,7 +47,14 @@ type Disks struct {
 func (d Disks) plus(other Disks) Disks {
 	sum := Disks{DelayedSyncs: d.DelayedSyncs + other.DelayedSyncs}
 	sum.HadFiles = d.HadFiles || other.HadFiles
+	sum.Checked = d.Checked || other.Checked
+	sum.GaveUp = d.GaveUp || other.GaveUp
+	sum.Undelayed = d.Undelayed || other.Undelayed
+	sum.MayHideLoss = cmp.Or(d.MayHideLoss, other.MayHideLoss)
+	sum.Outside = cmp.Or(d.Outside, other.Outside)
 	sum.Wiped = members.SortedSet(slices.Concat(d.Wiped, other.Wiped))
+	sum.Deleted = members.SortedSet(slices.Concat(d.Deleted, other.Deleted))
+	sum.Empty = members.SortedSet(slices.Concat(d.Empty, other.Empty))
 	for _, part := range []Disks{d, other} {
 		for file, bytes := range part.Lost {
 			sum.AddLoss(file, bytes)
@@ -72,10 +93,10 @@ func (d *Disks) AddKept(file, why string) {
 // maxFilesNamed is how many files a note names.
 const maxFilesNamed = 3
 
-// notes says what wipes and some power cuts have lost, and what the cuts had to leave.
+// notes says what wipes and some power cuts have lost.
 func (d Disks) notes(cuts int) (notes []string) {
-	if len(d.Wiped) > 0 {
-		notes = append(notes, "A wipe deleted the data of "+printable.List(d.Wiped)+".")
+	if len(d.Deleted) > 0 {
+		notes = append(notes, "A wipe deleted the data of "+printable.List(d.Deleted)+".")
 	}
 	subject, inAll := "The power cuts", ", in total"
 	if cuts == 1 {
@@ -84,18 +105,42 @@ func (d Disks) notes(cuts int) (notes []string) {
 	switch {
 	case len(d.Lost) > 0:
 		notes = append(notes, subject+" lost what was not synced"+inAll+": "+d.describeLosses()+".")
-	case cuts > 0 && !d.HadFiles:
-		notes = append(notes, "Not checked: "+strings.ToLower(subject)+" found no file in the "+
-			"nodes' directories. Files in other places lose nothing.")
-	case cuts > 0 && len(d.Kept) == 0:
+	case cuts > 0 && d.HadFiles && !d.GaveUp && len(d.Kept) == 0:
 		notes = append(notes, subject+" found no unsynced data in the nodes' directories.")
 	}
-	if kept := slices.Sorted(maps.Keys(d.Kept)); len(kept) > 0 {
-		notes = append(notes, fmt.Sprintf("Not checked: %s left %s unchanged, because %s.%s",
-			strings.ToLower(subject), printable.Line(kept[0]), d.Kept[kept[0]],
-			describeOthersKept(len(kept)-1)))
-	}
 	return notes
+}
+
+// Unchecked lists what wipes, slow disks and some power cuts have not reached.
+func (d Disks) Unchecked(cuts int) (all []Unchecked) {
+	add := func(fault, text string) { all = append(all, Unchecked{fault, "Not checked: " + text}) }
+	subject := "the power cuts"
+	if cuts == 1 {
+		subject = "the power cut"
+	}
+	if len(d.Kept) > 0 {
+		file := cmp.Or(d.MayHideLoss, slices.Min(slices.Collect(maps.Keys(d.Kept))))
+		add(faultplan.PowerCut, fmt.Sprintf("%s left %s unchanged, because %s.%s",
+			subject, printable.Line(file), d.Kept[file], describeOthersKept(len(d.Kept)-1)))
+	}
+	switch {
+	case d.Outside != "":
+		add(faultplan.PowerCut, fmt.Sprintf("%s left %s unchanged, because it is outside the "+
+			"node's directory.", subject, printable.Line(d.Outside)))
+	case cuts > 0 && !d.HadFiles && !d.GaveUp:
+		add(faultplan.PowerCut, subject+" found no file in the nodes' directories. "+
+			"Files in other places lose nothing.")
+	}
+	hasLostData := func(node string) bool { return slices.Contains(d.Deleted, node) }
+	if empty := slices.DeleteFunc(slices.Clone(d.Empty), hasLostData); len(empty) > 0 {
+		add(faultplan.Wipe, "a wipe of "+printable.List(empty)+" found no data to delete. "+
+			"Files outside a node's directory lose nothing.")
+	}
+	if d.Undelayed {
+		add(faultplan.SlowDisk, "a slow disk does not delay the writes to the files that a node "+
+			"has opened with O_SYNC or O_DSYNC.")
+	}
+	return all
 }
 
 func describeOthersKept(count int) string {

@@ -2,27 +2,64 @@ package report
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
 
 	"maelraft/maelstrom/internal/base/printable"
+	"maelraft/maelstrom/workbench/figures"
+	"maelraft/maelstrom/workbench/internal/faultplan"
 )
 
 // Remarks returns what a valid verdict alone would hide: the faults that the nodes withstood, the
-// longest outage, the requests that were not served, and null lists.
+// longest outage, what was not checked, the requests that were not served, and null lists.
 func (r Result) Remarks() []string {
 	remarks := slices.Concat(r.Faults.Notes(), r.Faults.GuessNotes(), r.outageNotes(),
-		r.gapNotes(), r.LastCut.Notes(), r.stalenessNotes(), r.servedNotes())
-	if r.LacksFinalReads {
-		remarks = append(remarks,
-			"Not checked: whether every node kept every write. Add --final-reads.")
-	}
+		figures.Texts(r.caveats()), r.LastCut.Notes(), r.stalenessNotes(), r.servedNotes())
 	if r.NullLists > 0 {
 		remarks = append(remarks, fmt.Sprintf("%s null, which counts as an empty list.",
 			printable.Count(r.NullLists, "reply has", "replies have")))
 	}
 	return remarks
+}
+
+// Unchecked lists what the result does not cover. It is never nil.
+func (r Result) Unchecked() []figures.Unchecked {
+	all := slices.Concat(r.idleFaults(), r.caveats(), r.uncheckedRules())
+	return append([]figures.Unchecked{}, all...)
+}
+
+// caveats returns the part of Unchecked that is among the remarks. The line on the faults and the
+// section on Raft cover the rest.
+func (r Result) caveats() []figures.Unchecked {
+	cuts := r.Faults.Effective[faultplan.PowerCut]
+	return append(r.Faults.Disks.Unchecked(cuts), r.uncheckedOutages()...)
+}
+
+// idleFaults lists the requested faults that had no effect.
+func (r Result) idleFaults() (all []figures.Unchecked) {
+	for _, name := range slices.Sorted(maps.Keys(r.Faults.Effective)) {
+		if r.Faults.Effective[name] == 0 {
+			text := "Not checked: the fault " + name + " had no effect."
+			all = append(all, figures.Unchecked{Name: "no-effect", Text: text})
+		}
+	}
+	return all
+}
+
+// uncheckedRules lists the rules of Raft that --raft has asked for in vain.
+func (r Result) uncheckedRules() (all []figures.Unchecked) {
+	if r.Raft == nil || !r.Raft.Counts {
+		return nil
+	}
+	for _, rule := range r.Raft.Rules {
+		if !rule.Checked {
+			text := "Not checked: Raft's rule " + rule.Name + ", because " + rule.Why + "."
+			all = append(all, figures.Unchecked{Name: "raft", Text: text})
+		}
+	}
+	return all
 }
 
 // servedNotes says how many requests were served, and what became of the others.
@@ -65,8 +102,6 @@ func (r Result) describeOutage() string {
 	}
 	lostLeader := f.NewLeaders > 0 || (r.hasLeader() && f.Outages.LeaderLost > 0)
 	switch {
-	case longest.Length == 0 && r.MaxOutage > 0:
-		return "No write was sent to a connected majority, so --max-outage had nothing to check."
 	case longest.Length == 0:
 		return ""
 	case r.MaxOutage > 0:
@@ -77,13 +112,20 @@ func (r Result) describeOutage() string {
 	return ""
 }
 
-// gapNotes returns a sentence if a lack of requests may have hidden an outage beyond the limit.
-func (r Result) gapNotes() []string {
-	f := r.Figures
-	isWithin := 0 < f.LongestOutage.Length && f.LongestOutage.Length < r.MaxOutage
-	if !isWithin || f.GapWithMajority < r.MaxOutage {
+// uncheckedOutages says where a lack of requests may have hidden an outage beyond the limit.
+func (r Result) uncheckedOutages() []figures.Unchecked {
+	longest, gap := r.Figures.LongestOutage.Length, r.Figures.GapWithMajority
+	var text string
+	switch {
+	case longest >= r.MaxOutage: // also without a limit
+		return nil
+	case longest == 0:
+		text = "No write was sent to a connected majority, so --max-outage had nothing to check."
+	case gap >= r.MaxOutage:
+		text = fmt.Sprintf("Not checked: %.1f s without a served write, in which too few "+
+			"writes were sent. Raise --rate or --concurrency.", gap.Seconds())
+	default:
 		return nil
 	}
-	return []string{fmt.Sprintf("Not checked: %.1f s without a served write, in which too few "+
-		"writes were sent. Raise --rate or --concurrency.", f.GapWithMajority.Seconds())}
+	return []figures.Unchecked{{Name: "max-outage", Text: text}}
 }

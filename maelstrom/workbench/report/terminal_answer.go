@@ -7,6 +7,7 @@ import (
 
 	"maelraft/maelstrom/internal/base/printable"
 	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/figures"
 	"maelraft/maelstrom/workbench/internal/stderr"
 	"maelraft/maelstrom/workbench/internal/transcript"
 )
@@ -22,6 +23,8 @@ type Answer struct {
 	Finding Finding
 	// Notes follow the finding. Like its advice, they are never cut.
 	Notes []string
+	// Unchecked is what a valid verdict does not cover. A quiet printer shows it in place of Notes.
+	Unchecked []figures.Unchecked
 	// Report is the path of the report, and Repeat the command that repeats the run. Each may be "".
 	Report, Repeat string
 	// DetailsAbove is set if the output before the answer has all the evidence.
@@ -36,6 +39,9 @@ func (r Result) Answer() Answer {
 		a.Notes = []string{h.Hint}
 	}
 	a.Notes = append(a.Notes, h.Remarks...)
+	if a.Verdict == checker.Valid {
+		a.Unchecked = r.Unchecked()
+	}
 	return a
 }
 
@@ -65,11 +71,23 @@ func (f Finding) named(text string) string {
 }
 
 // Answer prints an answer, and after it the closing line if there is a verdict. A quiet printer
-// prints only that line.
+// prints only that line, and what was not checked.
 func (p *Printer) Answer(a Answer) {
+	p.Unchecked(a.Unchecked)
 	p.explain(a)
 	if a.Verdict != "" {
 		p.Verdict(a.Verdict)
+	}
+}
+
+// Unchecked makes a quiet printer say what was not checked. It uses stderr, because scripts compare
+// the quiet output with the closing line.
+func (p *Printer) Unchecked(all []figures.Unchecked) {
+	if !p.quiet {
+		return
+	}
+	for _, u := range all {
+		p.Alert(u.Text)
 	}
 }
 

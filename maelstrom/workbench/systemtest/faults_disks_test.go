@@ -45,6 +45,11 @@ func runJournal(habit, dir string) int {
 	if habit == "writes through" {
 		flags |= os.O_SYNC
 	}
+	if habit == "writes through only once" {
+		first, _ := os.OpenFile(path, flags|os.O_SYNC, 0o644)
+		_ = first.Close()
+		_ = os.WriteFile(filepath.Join(dir, "owner"), []byte("1"), 0o644)
+	}
 	journal, _ := os.OpenFile(path, flags, 0o644)
 	if habit == "is huge" {
 		for at := int64(0); at <= disk.MaxBytes; at += 64 << 10 {
@@ -126,8 +131,17 @@ func TestFaultsOfDisks(t *testing.T) {
 		"O_SYNC": {"writes through", cut, checker.Valid, []string{
 			"Not checked: the power cut left n0/journal unchanged", "O_SYNC",
 		}},
-		"an unused directory": {"stores elsewhere", cut, checker.Valid, []string{
-			"Not checked: the power cut found no file",
+		"O_SYNC only at first": {"writes through only once", cut, checker.Unknown, []string{
+			"No power cut could check", "n0/journal was left unchanged", "never or always",
+		}},
+		"O_SYNC on a slow disk": {
+			"writes through", "1s end slow-disk n0 1s", checker.Unknown, []string{"delayed nothing"},
+		},
+		"an unused directory": {"stores elsewhere", cut, checker.Unknown, []string{
+			"n0.journal, which is outside its directory", "--data-flag",
+		}},
+		"a wipe of an unused directory": {"stores elsewhere", wipe, checker.Valid, []string{
+			"Not checked: a wipe of n0 found no data",
 		}},
 		"a crash at the restart": {"needs a header", cut, checker.Invalid, []string{
 			"no header", "must start from any files", "bytes of n0/journal.",

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"maelraft/maelstrom/internal/base/printable"
+	"maelraft/maelstrom/workbench/figures"
 )
 
 // Search is the check in virtual time. It follows a stage's Tests if the nodes support that.
@@ -46,6 +47,16 @@ type Searched struct {
 	Sent                bool
 }
 
+// Unchecked lists what the search has not covered.
+func (s Searched) Unchecked() []figures.Unchecked {
+	if s.Unreached == 0 {
+		return nil
+	}
+	text := fmt.Sprintf("Not checked: %s, which the bench could not reach with these nodes.",
+		printable.Count(s.Unreached, "scripted situation", "scripted situations"))
+	return []figures.Unchecked{{Name: "search", Text: text}}
+}
+
 // SearchChecks returns the checks for a search without a finding. They claim only what it covered.
 func (s Stage) SearchChecks(searched Searched) []Check {
 	found := fmt.Sprintf("no majority stalls in the %d clusters with a calm phase", searched.Calm)
@@ -57,9 +68,8 @@ func (s Stage) SearchChecks(searched Searched) []Check {
 		found += fmt.Sprintf("\nFollowers repeat forwarded requests, so %d of the clusters "+
 			"tested those retries.", searched.Retries)
 	}
-	if searched.Unreached > 0 {
-		found += fmt.Sprintf("\nNot checked: %s, which the bench could not reach with these nodes.",
-			printable.Count(searched.Unreached, "scripted situation", "scripted situations"))
+	for _, u := range searched.Unchecked() {
+		found += "\n" + u.Text
 	}
 	checks := []Check{{Name: string(Search), Passed: true, Found: found}}
 	if s.Snapshots {

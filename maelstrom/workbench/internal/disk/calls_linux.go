@@ -2,7 +2,6 @@ package disk
 
 import (
 	"encoding/binary"
-	"maps"
 
 	"golang.org/x/sys/unix"
 )
@@ -15,6 +14,7 @@ type systemCall struct {
 
 	syncs      bool // a slow disk delays it
 	hidesSyncs bool // the bench refuses it
+	opens      bool // argument flagsArg has the flags of open
 	record     recorder
 }
 
@@ -39,9 +39,9 @@ var systemCalls = map[string]systemCall{
 	"io_uring_setup": {hidesSyncs: true},
 	"io_submit":      {record: unknownEffect("the node uses Linux's asynchronous I/O")},
 
-	"open":    {record: open, flagsArg: 1, flags: writable},
+	"open":    {record: open, opens: true, flagsArg: 1, flags: writable},
 	"creat":   {record: creat},
-	"openat":  {record: openat, flagsArg: 2, flags: writable},
+	"openat":  {record: openat, opens: true, flagsArg: 2, flags: writable},
 	"openat2": {record: openat2},
 }
 
@@ -52,10 +52,18 @@ var foreignCall = systemCall{
 
 // reportedCalls returns the calls that a disk needs to see.
 func (d *Disk) reportedCalls() map[string]systemCall {
-	calls := maps.Clone(systemCalls)
-	maps.DeleteFunc(calls, func(_ string, c systemCall) bool {
-		return d.ledger == nil && !c.syncs && !c.hidesSyncs
-	})
+	if d.ledger != nil {
+		return systemCalls
+	}
+	calls := map[string]systemCall{}
+	for name, c := range systemCalls {
+		if c.opens {
+			c.flags = unix.O_DSYNC // only those files matter to a slow disk
+		}
+		if c.syncs || c.hidesSyncs || c.opens {
+			calls[name] = c
+		}
+	}
 	return calls
 }
 

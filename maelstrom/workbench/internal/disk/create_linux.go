@@ -25,16 +25,20 @@ func (o opening) doubt() string {
 	return "the node has opened it with O_SYNC or O_DSYNC"
 }
 
+// isBuffered reports whether a write through the new descriptor may need a sync.
+func (o opening) isBuffered() bool {
+	return o.flags&unix.O_ACCMODE != unix.O_RDONLY && o.flags&unix.O_DSYNC == 0
+}
+
 // open enters the file that a call opens. The call may be complete afterwards.
 func (l *ledger) open(r *report, o opening) {
 	l.update(func() error {
-		if _, err := os.Lstat(o.path); err != nil && !l.create(r, o) {
-			return nil
-		}
-		if r.descriptor != nil {
+		if _, err := os.Lstat(o.path); err != nil && l.create(r, o) {
 			o.path = fmt.Sprint("/proc/self/fd/", r.descriptor.Fd())
+		} else {
+			l.noteOutside(o)
 		}
-		added, err := l.add(o.path, o.doubt())
+		added, err := l.add(o)
 		if added == nil {
 			return err
 		}

@@ -23,6 +23,9 @@ func versionOf(info fs.FileInfo) version { return version{info.Size(), info.ModT
 func (l *ledger) eachFile(visit func(name string, info fs.FileInfo)) {
 	seen := map[fileID]bool{}
 	_ = filepath.WalkDir(l.dir, func(path string, _ fs.DirEntry, _ error) error {
+		if path == l.dir { // the node may have put a file in its place
+			return nil
+		}
 		info, err := os.Lstat(path)
 		if err == nil && info.Mode().IsRegular() && !seen[idOf(info)] {
 			seen[idOf(info)] = true
@@ -46,11 +49,11 @@ func (l *ledger) cut() (outcome Outcome, err error) {
 	if l.err != nil {
 		return Outcome{}, l.err
 	}
-	resets, kept, err := l.survey()
+	resets, outcome, err := l.survey()
 	if err != nil {
 		return Outcome{}, err
 	}
-	outcome.Kept = kept
+	outcome.Outside = l.findOutside()
 	l.eachFile(func(string, fs.FileInfo) { outcome.HadFiles = true })
 	for _, r := range resets {
 		if err := r.restore(); err != nil {
@@ -62,7 +65,7 @@ func (l *ledger) cut() (outcome Outcome, err error) {
 }
 
 // survey finds the files to set back, and those that are in doubt. It changes none.
-func (l *ledger) survey() (resets []reset, kept []Doubt, err error) {
+func (l *ledger) survey() (resets []reset, found Outcome, err error) {
 	remaining := int64(MaxBytes)
 	var present image
 	l.eachFile(func(name string, info fs.FileInfo) {
@@ -71,8 +74,12 @@ func (l *ledger) survey() (resets []reset, kept []Doubt, err error) {
 		if err != nil || (f == nil && (isUnchanged || info.Size() == 0)) {
 			return
 		}
-		if why := cmp.Or(l.doubtAboutAll, doubtAbout(f)); why != "" {
-			kept = append(kept, Doubt{File: name, Why: why})
+		why := cmp.Or(l.doubtAboutAll, doubtAbout(f))
+		isKnown := why == "" || l.isDurable(f)
+		found.Checked = found.Checked || (isKnown && l.mayHoldState(name, info))
+		if why != "" {
+			hasNewData := !isUnchanged && info.Size() > 0 && !bookkeeping.MatchString(name)
+			found.Kept = append(found.Kept, Doubt{name, why, hasNewData && !isKnown})
 			return
 		}
 		if err = present.update(f.File, remaining); err != nil {
@@ -84,7 +91,7 @@ func (l *ledger) survey() (resets []reset, kept []Doubt, err error) {
 			resets = append(resets, reset{f, Loss{File: name, Bytes: lost}, info.Mode()})
 		}
 	})
-	return resets, kept, err
+	return resets, found, err
 }
 
 // doubtAbout returns why the bench does not know what is durable in a file, or "". f is nil for a

@@ -8,6 +8,7 @@
 package disk
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"sync"
@@ -39,6 +40,9 @@ type Watched struct {
 	// RefusedRing reports that the node has asked for io_uring. Its syncs would be invisible, so
 	// the bench answers that the system has none.
 	RefusedRing bool
+	// WasSlow reports that Slow has set a delay, and WritesThrough that the node has opened a file
+	// with O_SYNC or O_DSYNC. The writes to such a file have no delay.
+	WasSlow, WritesThrough bool
 }
 
 // Outcome is the effect of a power cut.
@@ -47,6 +51,11 @@ type Outcome struct {
 	Kept []Doubt
 	// HadFiles reports that the directory was not empty.
 	HadFiles bool
+	// Checked reports that the bench knew what was durable in a file that may hold the node's
+	// state. Locks, and files that the node wrote only at its start, do not count.
+	Checked bool
+	// Outside is the path of such a file outside the directory, or "".
+	Outside string
 }
 
 // Loss is the part of a file that was not synced.
@@ -59,6 +68,8 @@ type Loss struct {
 type Doubt struct {
 	File string // relative to the directory
 	Why  string
+	// MayHideLoss reports that the node has written data to it which may not be durable.
+	MayHideLoss bool
 }
 
 // New returns the disk of a directory, which it creates. CutPower needs canCut, which costs a copy
@@ -85,25 +96,43 @@ func New(dir string, canCut bool) (*Disk, error) {
 // for a directory beyond the limits, the files are still in a state that a power cut can leave.
 func (d *Disk) CutPower() (Outcome, error) { return d.ledger.cut() }
 
-// Wipe empties the directory. The node must have exited.
-func (d *Disk) Wipe() error {
+// NoteOutput tells the disk that the node's process has printed its first output, which is usually
+// its reply to init. What it writes from then on may be its state.
+func (d *Disk) NoteOutput() {
+	if d.ledger != nil {
+		d.ledger.noteOutput(time.Now())
+	}
+}
+
+// Wipe empties the directory, and reports whether a file in it had data. The node must have exited.
+func (d *Disk) Wipe() (hadData bool, err error) {
 	defer d.Close()
 	return empty(d.dir)
 }
 
 // empty removes the contents of a directory, even those that the node has made read-only. It
 // follows no symbolic link.
-func empty(dir string) error {
+func empty(dir string) (hadData bool, err error) {
+	parent := filepath.Dir(dir)
+	if resolved, _ := filepath.EvalSymlinks(parent); resolved != parent {
+		return false, fmt.Errorf("%s is gone, or has become a link", parent)
+	}
 	_ = filepath.WalkDir(dir, func(path string, e os.DirEntry, err error) error {
-		if err == nil && e.IsDir() {
-			_ = os.Chmod(path, 0o755) // RemoveAll reports what remains
+		if err != nil {
+			return nil // RemoveAll reports what remains
+		}
+		if e.IsDir() {
+			_ = os.Chmod(path, 0o755)
+		}
+		if info, err := e.Info(); err == nil && info.Mode().IsRegular() && info.Size() > 0 {
+			hadData = true
 		}
 		return nil
 	})
 	if err := os.RemoveAll(dir); err != nil {
-		return err
+		return hadData, err
 	}
-	return os.Mkdir(dir, 0o755)
+	return hadData, os.Mkdir(dir, 0o755)
 }
 
 // Close releases the files that the disk holds open. Their present contents then count as synced.
@@ -118,6 +147,7 @@ func (d *Disk) Slow(delay time.Duration) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.delay = delay
+	d.watched.WasSlow = d.watched.WasSlow || delay > 0
 	close(d.changed)
 	d.changed = make(chan struct{})
 }

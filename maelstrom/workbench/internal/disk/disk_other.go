@@ -5,6 +5,7 @@ package disk
 import (
 	"errors"
 	"runtime"
+	"time"
 )
 
 var errNotLinux = errors.New("it needs Linux, and this system is " + runtime.GOOS)
@@ -22,3 +23,5 @@ func newLedger(string) *ledger { return &ledger{} }
 func (*ledger) cut() (Outcome, error) { return Outcome{}, errNotLinux }
 
 func (*ledger) close() {}
+
+func (*ledger) noteOutput(time.Time) {}

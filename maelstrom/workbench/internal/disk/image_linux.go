@@ -15,8 +15,8 @@ import (
 // blockSize is the unit in which an image leaves out the holes of a file.
 const blockSize = 64 << 10
 
-var errTooLarge = fmt.Errorf("its directory has more than %d MiB or %d files",
-	MaxBytes>>20, MaxFiles)
+var errTooLarge = fmt.Errorf("its directory has more than %d MiB or %d files; "+
+	"let the node store less, or use kill instead of power-cut", MaxBytes>>20, MaxFiles)
 
 // A log often has preallocated zeros. Reading them into one buffer is faster than storing them.
 var (

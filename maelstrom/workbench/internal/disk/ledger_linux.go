@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync"
 	"syscall"
+	"time"
 
 	"golang.org/x/sys/unix"
 )
@@ -29,6 +30,9 @@ type ledger struct {
 	sweepAt       int    // the number of files at which to look for deleted ones
 	doubtAboutAll string // why the ledger may lack a sync of any file, or ""
 	err           error  // why it has given up, or nil
+
+	serving []period
+	outside map[string]time.Time // when the node last opened each path outside the directory
 }
 
 // fileID identifies a file for as long as it is open.
@@ -44,9 +48,14 @@ type file struct {
 	*os.File
 	durable image
 	doubt   string // why more than that may be durable, or ""
+	// isBuffered reports that the node has opened it for writes that need a sync.
+	isBuffered bool
 	// copies counts the images that were taken of it, and durableCopy is the number of durable.
 	copies, durableCopy int
 }
+
+// needsImage reports whether a cut uses the durable image: to restore it, or to compare with it.
+func (f *file) needsImage() bool { return f.doubt == "" || f.isBuffered }
 
 // firstSweep is the number of files up to which deleted ones may stay in the ledger.
 const firstSweep = 16
@@ -61,6 +70,7 @@ func newLedger(dir string) *ledger {
 func (l *ledger) begin() {
 	l.forgetAll()
 	l.doubtAboutAll, l.err = "", nil
+	l.serving, l.outside = nil, map[string]time.Time{}
 	l.untouched = map[fileID]version{}
 	l.eachFile(func(_ string, info fs.FileInfo) { l.untouched[idOf(info)] = versionOf(info) })
 }
@@ -114,15 +124,17 @@ func (l *ledger) contains(path string) bool {
 	return err == nil && strings.HasPrefix(resolved+"/", l.dir+"/")
 }
 
-// add enters the file at a path, with no durable data. It returns nil if the ledger has the file
-// already, or cannot follow it.
-func (l *ledger) add(path, doubt string) (*file, error) {
+// add enters a file that the node opens, with no durable data. It returns nil if the ledger has the
+// file already, or cannot follow it.
+func (l *ledger) add(o opening) (*file, error) {
+	path := o.path
 	info, err := os.Stat(path)
 	if err != nil || !info.Mode().IsRegular() {
 		return nil, nil
 	}
 	if known := l.files[idOf(info)]; known != nil {
-		known.doubt = cmp.Or(known.doubt, doubt)
+		known.doubt = cmp.Or(known.doubt, o.doubt())
+		known.isBuffered = known.isBuffered || o.isBuffered()
 		return nil, nil
 	}
 	if !l.contains(path) {
@@ -146,15 +158,15 @@ func (l *ledger) add(path, doubt string) (*file, error) {
 	}
 	// Reading ahead would fill the holes of a preallocated file with zeros to copy.
 	_ = unix.Fadvise(int(handle.Fd()), 0, 0, unix.FADV_RANDOM)
-	f := &file{File: handle, doubt: doubt}
+	f := &file{File: handle, doubt: o.doubt(), isBuffered: o.isBuffered()}
 	l.files[idOf(info)] = f
 	return f, nil
 }
 
 // copy takes the present contents of a file as durable.
 func (l *ledger) copy(f *file) error {
-	if f.doubt != "" {
-		return nil // it loses nothing anyway
+	if !f.needsImage() {
+		return nil
 	}
 	f.copies++
 	f.durableCopy = f.copies

@@ -137,7 +137,7 @@ func (m *model) Remove(t *rapid.T) {
 }
 
 func (m *model) Wipe(t *rapid.T) {
-	if err := m.disk.Wipe(); err != nil {
+	if _, err := m.disk.Wipe(); err != nil {
 		t.Fatal(err)
 	}
 	clear(m.names)

@@ -20,7 +20,7 @@ type earlyCopy struct {
 func (l *ledger) copyEarly(id fileID, s slowSync) bool {
 	f := l.files[id]
 	early := earlyCopy{of: f}
-	if f.doubt != "" || early.update(f.File, MaxBytes-l.earlyBytes) != nil {
+	if !f.needsImage() || early.update(f.File, MaxBytes-l.earlyBytes) != nil {
 		return false
 	}
 	f.copies++

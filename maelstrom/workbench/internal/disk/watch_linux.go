@@ -6,6 +6,7 @@ import (
 	"os"
 	"runtime"
 	"sync"
+	"time"
 
 	"github.com/elastic/go-seccomp-bpf/arch"
 	"golang.org/x/sys/unix"
@@ -34,6 +35,9 @@ var tryWatch = sync.OnceValue(func() error {
 // Watch calls start, and watches the processes that it starts, with all their descendants. Call
 // stop after they have exited.
 func (d *Disk) Watch(start func() error) (stop func(), err error) {
+	if d.ledger != nil {
+		d.ledger.noteStart(time.Now())
+	}
 	w := &watcher{disk: d, stopped: make(chan struct{})}
 	started := make(chan error)
 	go func() {
@@ -131,6 +135,9 @@ func (w *watcher) answer(n notification) {
 			return
 		}
 	default:
+		if call.opens && n.args[call.flagsArg]&unix.O_DSYNC != 0 {
+			w.disk.note(func(seen *Watched) { seen.WritesThrough = true })
+		}
 		w.record(call, r)
 	}
 	if r.descriptor != nil && r.handOver(w.listener) == nil {

@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"slices"
 
+	"maelraft/maelstrom/internal/base/printable"
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/process"
 )
@@ -25,12 +26,47 @@ func crashAfterLoss(e *Evidence) []cause {
 		"a node crashed after a power cut")}
 }
 
-// missedDiskFault reports a power cut or a wipe that the bench could not carry out.
-func missedDiskFault(e *Evidence) []cause {
-	if e.DiskFailure == nil {
-		return nil
+// missedDiskFault reports a fault of disks that the bench could not carry out, or that could not
+// reach what the nodes wrote. A fault that finds nothing to touch is not missed.
+func missedDiskFault(e *Evidence) (found []cause) {
+	about := testRule("missed-fault")
+	if e.DiskFailure != nil {
+		return []cause{forBoth(about, checker.Unknown, e.DiskFailure.Error())}
 	}
-	return []cause{forBoth(testRule("missed-fault"), checker.Unknown, e.DiskFailure.Error())}
+	if why := e.whyCutsCheckedNothing(); why != "" {
+		found = append(found, forStrict(about, checker.Unknown,
+			"No power cut could check what the nodes stored: "+why))
+	}
+	if e.Disks.Undelayed && e.Disks.DelayedSyncs == 0 {
+		found = append(found, forStrict(about, checker.Unknown,
+			"The slow disk delayed nothing: a node writes with O_SYNC or O_DSYNC, and the bench "+
+				"delays only calls such as fsync. Call fsync instead, or use pause."))
+	}
+	return found
+}
+
+// whyCutsCheckedNothing returns a cause and a remedy if the nodes have stored data, and no power
+// cut has checked any. Otherwise it returns "".
+func (e *Evidence) whyCutsCheckedNothing() string {
+	d := e.Disks
+	switch {
+	case d.Checked:
+	case d.MayHideLoss != "":
+		return printable.Sprintf("%s was left unchanged, because %s. Let the node itself open the "+
+			"file by name, either never or always with O_DSYNC, and write it with plain calls. "+
+			"Or use kill instead of power-cut.", d.MayHideLoss, d.Kept[d.MayHideLoss])
+	case d.Outside != "" && !e.storesInService():
+		return printable.Sprintf("a node wrote %s, which is outside its directory. Store data in "+
+			"the directory of --data-flag, and log to stderr.", d.Outside)
+	}
+	return ""
+}
+
+// storesInService reports whether the nodes have used a key-value service. Their state is then
+// taken to be there, and a file elsewhere to be a log.
+func (e *Evidence) storesInService() bool {
+	uses := e.load().Net.Services
+	return uses["lin-kv"].Requests+uses["seq-kv"].Requests+uses["lww-kv"].Requests > 0
 }
 
 // refusedRing names the refusal of io_uring as a possible cause of an error.

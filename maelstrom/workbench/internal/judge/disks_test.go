@@ -2,9 +2,12 @@ package judge
 
 import (
 	"errors"
+	"strings"
 	"testing"
 
+	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/figures"
+	"maelraft/maelstrom/workbench/network"
 	"maelraft/maelstrom/workbench/process"
 )
 
@@ -29,5 +32,42 @@ func TestWhichCrashesAPowerCutMakesInvalid(t *testing.T) {
 		if isInvalid != c.isInvalid || getsHint != c.getsHint {
 			t.Errorf("%s: invalid: %v; hint about EINTR: %v", name, isInvalid, getsHint)
 		}
+	}
+}
+
+func TestWhichFaultsOfDisksAreMissed(t *testing.T) {
+	kept := map[string]string{"n0/log": "of O_DSYNC"}
+	for name, c := range map[string]struct {
+		disks         figures.Disks
+		service, says string
+	}{
+		"nothing stored":    {},
+		"an empty wipe":     {disks: figures.Disks{Wiped: []string{"n0"}, Empty: []string{"n0"}}},
+		"a durable file":    {disks: figures.Disks{Kept: kept}},
+		"a doubtful file":   {figures.Disks{Kept: kept, MayHideLoss: "n0/log"}, "", "of O_DSYNC"},
+		"and a checked one": {disks: figures.Disks{MayHideLoss: "n0/log", Checked: true}},
+		"a file outside":    {figures.Disks{Outside: "/log"}, "", "/log, which is outside"},
+		"and timestamps":    {figures.Disks{Outside: "/log"}, "lin-tso", "outside"},
+		"and lin-kv":        {figures.Disks{Outside: "/log"}, "lin-kv", ""},
+		"and seq-kv":        {figures.Disks{Outside: "/log"}, "seq-kv", ""},
+		"and lww-kv":        {figures.Disks{Outside: "/log"}, "lww-kv", ""},
+		"no delayed write":  {figures.Disks{Undelayed: true}, "", "delayed nothing"},
+		"a delayed sync":    {disks: figures.Disks{Undelayed: true, DelayedSyncs: 1}},
+	} {
+		e := &Evidence{Disks: c.disks, Facts: &figures.Facts{}}
+		e.Facts.Net.Services = map[string]network.Uses{c.service: {Requests: 1}}
+		found := missedDiskFault(e)
+		if (found == nil) != (c.says == "") {
+			t.Errorf("%s: got %+v", name, found)
+		}
+		for _, got := range found {
+			isStrict := got.Official == checker.Valid && got.Strict == checker.Unknown
+			if !isStrict || !strings.Contains(got.Text, c.says) {
+				t.Errorf("%s: got %+v", name, got)
+			}
+		}
+	}
+	if found := missedDiskFault(&Evidence{DiskFailure: errors.New("no")}); len(found) != 1 {
+		t.Errorf("a failure: got %+v", found)
 	}
 }

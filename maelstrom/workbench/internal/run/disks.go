@@ -1,7 +1,9 @@
 package run
 
 import (
+	"cmp"
 	"fmt"
+	"io"
 	"path/filepath"
 	"slices"
 	"sync"
@@ -54,6 +56,7 @@ func (b *bench) closeDisks() {
 		d.Close()
 		watched := d.Watched()
 		b.Disks.DelayedSyncs += watched.Delayed
+		b.Disks.Undelayed = b.Disks.Undelayed || (watched.WasSlow && watched.WritesThrough)
 		b.RefusedRing = b.RefusedRing || watched.RefusedRing
 	}
 }
@@ -69,6 +72,7 @@ func (s *disks) watching(launch process.Launcher) process.Launcher {
 		if err != nil {
 			return nil, err
 		}
+		node.Stdout = &noticedOutput{node.Stdout, sync.OnceFunc(d.NoteOutput)}
 		kill := node.Kill
 		node.Kill = func() {
 			kill()
@@ -78,26 +82,55 @@ func (s *disks) watching(launch process.Launcher) process.Launcher {
 	}
 }
 
+// noticedOutput calls a function whenever it has read something.
+type noticedOutput struct {
+	io.ReadCloser
+	notice func()
+}
+
+func (o *noticedOutput) Read(p []byte) (int, error) {
+	n, err := o.ReadCloser.Read(p)
+	if n > 0 {
+		o.notice()
+	}
+	return n, err
+}
+
 func (s *disks) CutPower(id string) {
 	outcome, err := s.byNode[id].CutPower()
 	s.noteFailure("cut the power of "+id, err)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.effects.AddCut(id, len(outcome.Lost) > 0)
-	s.effects.HadFiles = s.effects.HadFiles || outcome.HadFiles || err != nil
+	s.effects.HadFiles = s.effects.HadFiles || outcome.HadFiles
+	s.effects.GaveUp = s.effects.GaveUp || err != nil
+	s.effects.Checked = s.effects.Checked || outcome.Checked
+	s.effects.Outside = cmp.Or(s.effects.Outside, outcome.Outside)
 	for _, loss := range outcome.Lost {
 		s.effects.AddLoss(id+"/"+loss.File, loss.Bytes)
 	}
 	for _, doubt := range outcome.Kept {
-		s.effects.AddKept(id+"/"+doubt.File, doubt.Why)
+		file := id + "/" + doubt.File
+		s.effects.AddKept(file, doubt.Why)
+		if doubt.MayHideLoss {
+			s.effects.MayHideLoss = cmp.Or(s.effects.MayHideLoss, file)
+		}
 	}
 }
 
 func (s *disks) Wipe(id string) {
-	s.noteFailure("wipe "+id, s.byNode[id].Wipe())
+	hadData, err := s.byNode[id].Wipe()
+	s.noteFailure("wipe "+id, err)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.effects.Wiped = members.SortedSet(append(s.effects.Wiped, id))
+	switch {
+	case err != nil:
+	case hadData:
+		s.effects.Deleted = members.SortedSet(append(s.effects.Deleted, id))
+	default:
+		s.effects.Empty = members.SortedSet(append(s.effects.Empty, id))
+	}
 }
 
 func (s *disks) Slow(id string, delay time.Duration) {

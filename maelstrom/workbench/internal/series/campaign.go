@@ -150,6 +150,7 @@ func (x *campaignRunner) answer(s campaign.Summary, command string) report.Answe
 	} else if n := len(s.Outcomes); n > 0 {
 		a.Report, a.Notes = s.Outcomes[n-1].Report, firstLeniency(s.Outcomes)
 		a.Notes = append(x.remarks.Remarks(), a.Notes...)
+		a.Unchecked = x.remarks.Unchecked()
 	}
 	a.Notes = append(a.Notes, s.Counts()...)
 	return a
@@ -227,6 +228,7 @@ func (x *campaignRunner) test(ctx context.Context, seed uint64) (campaign.Outcom
 func (x *campaignRunner) grade(s campaign.Summary) Stage {
 	g := newStageGrade(x.opts.Workload, s.Verdict(), plainChecks(s.Verdict()), nil, nil)
 	g.campaign = &s
+	g.Unchecked = x.remarks.Unchecked()
 	for _, o := range s.Outcomes {
 		g.Tests = append(g.Tests, x.tests[o.Seed])
 	}

@@ -160,6 +160,7 @@ func (x challengeRunner) runCourse(
 		all = append(all, g.withSomeHint())
 		printStage(out, title, g, brief)
 	}
+	out.Unchecked(Grades(all).unchecked())
 	return all, x.conclude(stdout, name, all, courseSummary(all), extra.caveats()...)
 }
 

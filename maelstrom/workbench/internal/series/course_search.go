@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/figures"
 	"maelraft/maelstrom/workbench/internal/course"
 	"maelraft/maelstrom/workbench/internal/options"
 	"maelraft/maelstrom/workbench/internal/raftcheck"
@@ -102,6 +103,8 @@ func (c *courseSearch) check(
 		grade.failUnsearched(err)
 	case found == nil && o.MaelstromQuirks && s.Clients:
 		grade.Note = noteQuirks
+		grade.Unchecked = append(grade.Unchecked,
+			figures.Unchecked{Name: "search", Text: "Not checked: " + noteQuirks + "."})
 	}
 	return found
 }
@@ -132,7 +135,9 @@ func (c *courseSearch) decline(s course.Stage, grade *Stage) {
 		note = noteOff
 	}
 	c.missed = append(c.missed, s)
-	grade.Note = note + "\n" + fmt.Sprintf(noteUnchecked, s.Searched)
+	unchecked := figures.Unchecked{Name: "search", Text: fmt.Sprintf(noteUnchecked, s.Searched)}
+	grade.Note = note + "\n" + unchecked.Text
+	grade.Unchecked = append(grade.Unchecked, unchecked)
 }
 
 // add adds checks of a search. A missed one makes the stage invalid, even on a busy machine.
@@ -189,11 +194,13 @@ func gradeCoverage(s course.Stage, o search.Outcome, c search.Coverage, grade *S
 			return uncheckedError(rule, c.Gaps)
 		}
 	}
-	grade.add(s.SearchChecks(course.Searched{
+	searched := course.Searched{
 		Clusters: o.Clusters, Calm: c.CalmPassed, Unreached: o.Unreached, Coverage: c.Line(),
 		Installed: o.Snapshots, Restored: o.Restores, Sent: o.SentSnapshots,
 		Retries: o.RetryClusters,
-	})...)
+	}
+	grade.add(s.SearchChecks(searched)...)
+	grade.Unchecked = append(grade.Unchecked, searched.Unchecked()...)
 	grade.Search = searchGrade{Status: searchPassed}
 	return nil
 }

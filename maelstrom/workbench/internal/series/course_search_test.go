@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/figures"
 	"maelraft/maelstrom/workbench/internal/course"
 	"maelraft/maelstrom/workbench/internal/exit"
 	"maelraft/maelstrom/workbench/internal/options"
@@ -85,6 +86,10 @@ func TestNodesThatOptInMustPassTheSearch(t *testing.T) {
 			}
 			if c.status == searchFailed && g.Tests[0].Verdict != checker.Invalid {
 				t.Errorf("the stored run is %s", g.Tests[0].Verdict)
+			}
+			texts := figures.Texts(Grades{g}.unchecked())
+			if strings.Contains(strings.Join(texts, " "), s.Searched) != isExcused {
+				t.Errorf("--quiet is wrong about what was not checked: %q", texts)
 			}
 			if strings.Contains(card, s.Searched) != isExcused {
 				t.Errorf("the card is wrong about what was not checked: %s", card)

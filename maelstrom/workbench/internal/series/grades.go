@@ -44,6 +44,8 @@ type Stage struct {
 	Hints  []string      `json:"hints"`
 	Tests  []TestGrade   `json:"tests"`
 	Note   string        `json:"note,omitempty"`
+	// Unchecked is what the tests together, and the search, do not cover.
+	Unchecked []figures.Unchecked `json:"not_checked"`
 	// Search is set for every stage of the Raft course, and for nothing else.
 	Search searchGrade `json:"search,omitzero"`
 	// Answer is the last screen of a challenge, a stage of the course or a campaign.
@@ -87,8 +89,9 @@ type TestGrade struct {
 	Results  string          `json:"results"`
 	Store    string          `json:"store"`
 
-	StoreErrors []string         `json:"store_errors,omitempty"`
-	Unserved    figures.Unserved `json:"unserved,omitzero"`
+	Unchecked   []figures.Unchecked `json:"not_checked"`
+	StoreErrors []string            `json:"store_errors,omitempty"`
+	Unserved    figures.Unserved    `json:"unserved,omitzero"`
 
 	name string // of a test of the Raft course
 }
@@ -114,6 +117,7 @@ func newStageGrade(
 	g := Stage{
 		Name: name, Passed: checks.Passed(), verdict: verdict,
 		Checks: append(course.Checks{}, checks...), Hints: []string{}, Tests: []TestGrade{},
+		Unchecked: remarksOf(results).Unchecked(),
 	}
 	if err != nil {
 		g.Error = err.Error()
@@ -150,7 +154,7 @@ func gradeTest(r store.Result) TestGrade {
 	}
 	t := TestGrade{
 		Verdict: r.Verdict, Seed: r.Seed, Reasons: append([]string{}, r.Reasons...),
-		Findings: []findingGrade{}, Command: r.Command,
+		Findings: []findingGrade{}, Command: r.Command, Unchecked: r.Unchecked(),
 		Official: r.Official, Strict: r.Strict, Busy: r.Busy,
 		Store: dir, StoreErrors: r.StoreErrors, Unserved: r.Unserved,
 		Report: filepath.Join(dir, report.PageFile), Results: filepath.Join(dir, resultfile.Name),
@@ -198,6 +202,23 @@ func (stages Grades) WriteFailedSeeds(w io.Writer) {
 		_, _ = fmt.Fprintf(w, "%s did not pass with seed %d. Repeat: %s\n",
 			s.Name, t.Seed, t.Command)
 	}
+}
+
+// unchecked returns what the passed stages do not cover. Each entry names its stage, if there are
+// several.
+func (stages Grades) unchecked() (all []figures.Unchecked) {
+	for _, s := range stages {
+		if s.failed() {
+			continue
+		}
+		for _, u := range s.Unchecked {
+			if len(stages) > 1 {
+				u.Text = s.Name + ": " + u.Text
+			}
+			all = append(all, u)
+		}
+	}
+	return all
 }
 
 // Verdict returns the worst verdict of the stages.
