@@ -37,15 +37,15 @@ func (r Result) caveats() []figures.Unchecked {
 	return append(r.Faults.Disks.Unchecked(cuts), r.uncheckedOutages()...)
 }
 
-// idleFaults lists the requested faults that had no effect.
-func (r Result) idleFaults() (all []figures.Unchecked) {
-	for _, name := range slices.Sorted(maps.Keys(r.Faults.Effective)) {
-		if r.Faults.Effective[name] == 0 {
-			text := "Not checked: the fault " + name + " had no effect."
-			all = append(all, figures.Unchecked{Name: "no-effect", Text: text})
-		}
+// idleFaults names the requested faults that had no effect.
+func (r Result) idleFaults() []figures.Unchecked {
+	names := slices.Sorted(maps.Keys(r.Faults.Effective))
+	idle := slices.DeleteFunc(names, func(name string) bool { return r.Faults.Effective[name] > 0 })
+	if len(idle) == 0 {
+		return nil
 	}
-	return all
+	text := "Not checked: " + printable.List(idle) + " had no effect."
+	return []figures.Unchecked{{Name: "no-effect", Text: text}}
 }
 
 // uncheckedRules lists the rules of Raft that --raft has asked for in vain.

@@ -32,7 +32,8 @@ func stderrOf(t *testing.T, run func()) string {
 func TestQuietAndJSONSayWhatWasNotChecked(t *testing.T) {
 	const note = "found no file"
 	for _, args := range []string{"--seeds 1..2"} {
-		j, err := parser()(append(strings.Fields(args), "--quiet", "--store", t.TempDir()))
+		words := []string{"--quiet", "--bin", os.Args[0], "--store", t.TempDir()}
+		j, err := parser()(append(words, strings.Fields(args)...))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -46,7 +47,7 @@ func TestQuietAndJSONSayWhatWasNotChecked(t *testing.T) {
 		stdout := &bytes.Buffer{}
 		stderr := stderrOf(t, func() { stages, err = j.Run(t.Context(), stdout) })
 		if !strings.Contains(stderr, note) || strings.Count(stdout.String(), "\n") != 1 {
-			t.Errorf("%s: %v; stdout has %q, and stderr %q", args, err, stdout, stderr)
+			t.Fatalf("%s: %v; stdout has %q, and stderr %q", args, err, stdout, stderr)
 		}
 		stage := printed(t, stages, err).Stages[0]
 		if len(stage.Unchecked) != 1 || !strings.Contains(stage.Tests[0].Unchecked[0].Text, note) {
