@@ -196,6 +196,7 @@ func (x challengeRunner) runStage(
 	ctx context.Context, s course.Stage, out *report.Printer,
 ) (checks course.Checks, results []store.Result, err error) {
 	for i, o := range x.stageTests(s) {
+		o.Added.Answers = o.Quiet // or else stderr would list the rules of later stages
 		o.Added.Waiting = func(text string) { out.Doing("  waiting %s", text) }
 		var r store.Result
 		r, err = x.run(ctx, o, io.Discard)
