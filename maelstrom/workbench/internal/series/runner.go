@@ -68,6 +68,7 @@ func (x challengeRunner) one(ctx context.Context, c challenge, stdout io.Writer)
 		out.Answer(s.answer())
 	case s.err != nil:
 	case x.opts.Quiet:
+		report.NewPrinter(stdout, true).Unchecked(Grades{s.grade()}.unchecked())
 		s.err = printable.Print(stdout, s.headline())
 	default:
 		s.err = printable.Print(stdout, s.card(out.Brief()))
@@ -126,6 +127,7 @@ func (x challengeRunner) all(
 	passed := slices.DeleteFunc(slices.Clone(stages), Stage.failed)
 	count := fmt.Sprintf("%d of %d passed. For details, run one with --challenge NAME.",
 		len(passed), len(chosen))
+	out.Unchecked(Grades(stages).unchecked())
 	return stages, x.conclude(stdout, allChallenges, stages, count)
 }
 

@@ -31,7 +31,7 @@ func stderrOf(t *testing.T, run func()) string {
 
 func TestQuietAndJSONSayWhatWasNotChecked(t *testing.T) {
 	const note = "found no file"
-	for _, args := range []string{"--seeds 1..2"} {
+	for _, args := range []string{"--seeds 1..2", "--challenge 3b", "--challenge all"} {
 		words := []string{"--quiet", "--bin", os.Args[0], "--store", t.TempDir()}
 		j, err := parser()(append(words, strings.Fields(args)...))
 		if err != nil {
