@@ -79,7 +79,11 @@ func (rt *Network) recordDelivery(batch []*envelope, now time.Duration, lost boo
 	defer rt.mu.Unlock()
 	for _, p := range batch {
 		if lost {
-			rt.Journal.add(p.entry(now, FateLost))
+			reason := LostToStdin
+			if rt.weather.Down[p.message.Dest] {
+				reason = LostToKill
+			}
+			rt.Journal.add(p.lostEntry(now, reason))
 			continue
 		}
 		rt.countReceived(p.server)
@@ -94,17 +98,17 @@ func (rt *Network) Abandon() {
 	rt.mu.Lock()
 	defer rt.mu.Unlock()
 	for _, ib := range rt.nodes {
-		rt.lose(ib, 0)
+		rt.lose(ib, 0, LostToEnd)
 	}
 }
 
 // lose discards all but the oldest keep messages to a node, records them in the journal and returns
 // their number. The caller holds mu.
-func (rt *Network) lose(ib *inbox, keep int) (lost int) {
+func (rt *Network) lose(ib *inbox, keep int, reason string) (lost int) {
 	now := rt.Clock.Now()
 	rt.admitPeers(ib)
 	for _, p := range ib.trim(keep) {
-		rt.Journal.add(p.entry(now, FateLost))
+		rt.Journal.add(p.lostEntry(now, reason))
 		lost++
 	}
 	return lost

@@ -63,7 +63,7 @@ func (rt *Network) Deliver(p *Packet) {
 	e := &envelope{id: p.id, message: p.Message, server: true, sent: p.sent, deadline: rt.Clock.Now()}
 	if rt.weather.Down[p.Dest] {
 		rt.stats.Lost++
-		rt.Journal.add(e.entry(e.deadline, FateLost))
+		rt.Journal.add(e.lostEntry(e.deadline, LostToKill))
 		return
 	}
 	rt.nodes[p.Dest].push(e)

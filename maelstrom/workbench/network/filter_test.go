@@ -51,7 +51,7 @@ func TestFilterHoldsDropsAndRepeats(t *testing.T) {
 			{"1", "late", `"received_ns":5000000`},
 			{"2", "never", `"dropped_ns":5000000`},
 			{"3", "cut", `"dropped_ns":0`},
-			{"4", "down", `"lost_ns":6000000`},
+			{"4", "down", `"lost_ns":6000000,"lost_to":"kill"`},
 		} {
 			line := `{"id":` + want[0] + `,"src":"n0","dest":"n1","type":"` + want[1] + `","sent_ns":0,` +
 				want[2] + `,"body":{"type":"` + want[1] + `"}}`

@@ -35,6 +35,13 @@ func (p *envelope) entry(at time.Duration, f fate) journalEntry {
 	return journalEntry{id: p.id, message: p.message, sent: p.sent, at: at, fate: f}
 }
 
+// lostEntry returns the journal entry for the message if it is lost.
+func (p *envelope) lostEntry(at time.Duration, reason string) journalEntry {
+	e := p.entry(at, FateLost)
+	e.lostTo = reason
+	return e
+}
+
 // inbox is a node's queue of messages, ordered by deadline and then by arrival.
 type inbox struct {
 	waiting *atomic.Int64 // bytes in flight to all nodes; shared by all inboxes

@@ -33,7 +33,16 @@ type fate int
 const (
 	FateReceived fate = iota // delivered
 	FateDropped              // dropped by a partition or a Filter
-	FateLost                 // lost to another fault, or still in flight at the end of the test
+	FateLost                 // not delivered for another reason
+)
+
+// The reasons for FateLost, as lost_to has them in the journal.
+const (
+	LostToLoss  = "loss"  // the fault of that name
+	LostToKill  = "kill"  // the receiver was down
+	LostToPause = "pause" // the receiver was paused, and its queue was full
+	LostToStdin = "stdin" // the receiver had closed its stdin, or had exited
+	LostToEnd   = "end"   // the message was still in flight at the end of the test
 )
 
 // journalEntry is a message whose fate is known.
@@ -42,6 +51,7 @@ type journalEntry struct {
 	message  protocol.Message
 	sent, at time.Duration // on the bench's clock
 	fate     fate
+	lostTo   string
 }
 
 // MessagesFile is the name of the journal's file.
@@ -224,6 +234,9 @@ func (e journalEntry) appendLine(line []byte, start time.Duration) []byte {
 		line = append(line, `,"lost_ns":`...)
 	}
 	line = strconv.AppendInt(line, int64(e.at-start), 10)
+	if e.lostTo != "" {
+		line = jsonl.AppendString(append(line, `,"lost_to":`...), e.lostTo)
+	}
 	if e.message.Age > 0 {
 		line = fmt.Appendf(line, `,"age":%d`, e.message.Age)
 	}

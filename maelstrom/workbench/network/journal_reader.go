@@ -21,6 +21,8 @@ type JournalRecord struct {
 	End             time.Duration // when the message was received, dropped or lost
 	Fate            fate
 	Body            string // JSON as the sender wrote it; ReadJournal does not validate it
+	// LostTo is the reason for FateLost. It is "" in virtual time, and in journals up to release 11.
+	LostTo string
 }
 
 // JournalSummary says which messages a journal lacks. A Journal writes it as its last line.
@@ -156,6 +158,8 @@ func (r *JournalRecord) set(name, value string) (ok bool) {
 		r.End, ok = nanoseconds(value)
 	case "lost_ns":
 		r.End, ok = nanoseconds(value)
+	case "lost_to":
+		r.LostTo, ok = unquote(value)
 	default:
 		ok = value != ""
 	}

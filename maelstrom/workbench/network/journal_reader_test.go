@@ -33,10 +33,10 @@ func TestReadJournalOfReleases(t *testing.T) {
 	t.Parallel()
 	got, _ := readAll(t, releasedLines)
 	want := []JournalRecord{
-		{0, "c1", "n0", "init", -3, -2, FateReceived, `{"type":"init"}`},
-		{1, "n0", "n1", `a ","b<`, 1, 2, FateDropped, `{ "body": 1 }`},
-		{2, "n0", "n1", "", -5, -5, FateLost, `{}`},
-		{3, "n0", "n1", "x", 4, 7, FateLost, `{"a":{}}`},
+		{0, "c1", "n0", "init", -3, -2, FateReceived, `{"type":"init"}`, ""},
+		{1, "n0", "n1", `a ","b<`, 1, 2, FateDropped, `{ "body": 1 }`, ""},
+		{2, "n0", "n1", "", -5, -5, FateLost, `{}`, ""},
+		{3, "n0", "n1", "x", 4, 7, FateLost, `{"a":{}}`, ""},
 	}
 	if !slices.Equal(got, want) {
 		t.Errorf("got %+v", got)
@@ -106,8 +106,11 @@ func FuzzReadJournal(f *testing.F) {
 		body, _ := json.Marshal(map[string]string{"body": text}) // strings always marshal
 		e := entryOf(int(outcome), string(body))
 		e.sent, e.fate, e.message.Kind = time.Duration(sent), fate(outcome%3), kind
+		if e.fate == FateLost {
+			e.lostTo = LostToKill
+		}
 		got, _ := readAll(t, string(e.appendLine(nil, 0)))
-		want := JournalRecord{e.id, "c1", "n0", kind, e.sent, e.at, e.fate, string(body)}
+		want := JournalRecord{e.id, "c1", "n0", kind, e.sent, e.at, e.fate, string(body), e.lostTo}
 		if len(got) != 1 || got[0] != want {
 			t.Errorf("got %+v, want %+v", got, want)
 		}

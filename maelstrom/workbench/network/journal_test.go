@@ -228,8 +228,8 @@ func TestJournalOfRouter(t *testing.T) {
 		want := []string{
 			`{"id":0,"src":"n0","dest":"n1","type":"received","sent_ns":0,"received_ns":10000000,"body":{"type":"received"}}`,
 			`{"id":1,"src":"n0","dest":"n1","type":"dropped","sent_ns":20000000,"dropped_ns":20000000,"body":{"type":"dropped"}}`,
-			`{"id":2,"src":"n0","dest":"n1","type":"waited-for","sent_ns":40000000,"lost_ns":45000000,"body":{"type":"waited-for"}}`,
-			`{"id":3,"src":"n0","dest":"n1","type":"behind","sent_ns":40000000,"lost_ns":45000000,"body":{"type":"behind"}}`,
+			`{"id":2,"src":"n0","dest":"n1","type":"waited-for","sent_ns":40000000,"lost_ns":45000000,"lost_to":"end","body":{"type":"waited-for"}}`,
+			`{"id":3,"src":"n0","dest":"n1","type":"behind","sent_ns":40000000,"lost_ns":45000000,"lost_to":"end","body":{"type":"behind"}}`,
 		}
 		if fmt.Sprint(lines) != fmt.Sprint(want) {
 			t.Errorf("lines\n%s", strings.Join(lines, "\n"))

@@ -203,7 +203,7 @@ func (rt *Network) SetWeather(w Weather) {
 	defer rt.mu.Unlock()
 	rt.weather = w
 	for id := range w.Down {
-		rt.stats.Lost += rt.lose(rt.nodes[id], rt.keptWhileDown())
+		rt.stats.Lost += rt.lose(rt.nodes[id], rt.keptWhileDown(), LostToKill)
 	}
 }
 
@@ -378,13 +378,15 @@ func (rt *Network) post(m protocol.Message) {
 		late, held = rt.drawDelays(m)
 	}
 	now := rt.Clock.Now()
+	reason := rt.lossReason(m.Dest, len(late))
 	if limit, isLimited := rt.queueLimit(m.Dest); isLimited {
 		room := max(limit-ib.size(), 0)
 		late = late[:min(len(late), room)]
 	}
 	if len(late) == 0 {
 		rt.stats.Lost++
-		rt.Journal.add(journalEntry{id: id, message: m, sent: now, at: now, fate: FateLost})
+		p := envelope{id: id, message: m, sent: now}
+		rt.Journal.add(p.lostEntry(now, reason))
 		return
 	}
 	rt.stats.Duplicated += len(late) - 1
@@ -395,6 +397,18 @@ func (rt *Network) post(m protocol.Message) {
 		}
 		push(p)
 	}
+}
+
+// lossReason returns why a message is lost if no copy of it gets into the queue of its receiver.
+// copies is how many the faults of its link have left. The caller holds mu.
+func (rt *Network) lossReason(dest string, copies int) string {
+	switch {
+	case rt.weather.Down[dest]:
+		return LostToKill
+	case copies == 0:
+		return LostToLoss
+	}
+	return LostToPause
 }
 
 // drawDelays returns the delay of each copy of a message between nodes, and the part of those
