@@ -34,6 +34,8 @@ type target interface {
 type Phase struct {
 	At   time.Duration
 	Kind string // the active faults, or "" if there are none
+	// Active describes each of them.
+	Active []Active
 	// Grudge has the links that do not work, including those of killed and paused nodes.
 	Grudge network.Grudge
 	// Leader is the node that led just before the phase, or "".
@@ -322,6 +324,7 @@ func (n *Nemesis) change(event string, e *episode, hit []string, leader string) 
 		}
 	}
 	p.Kind = strings.Join(kinds, " + ")
+	p.Active = n.activeFaults()
 	p.Grudge = p.Grudge.Without(slices.Concat(p.Down, p.Paused), n.Nodes)
 	p.Include(w, n.Nodes)
 	p.Include(n.slowDisksAsWeather(), n.Nodes)

@@ -34,6 +34,7 @@ type episode struct {
 	ready    time.Duration  // until when its start has waited for the nodes' init, or 0
 	recorded bool           // the history has its start
 	began    time.Duration  // the time of that start
+	id       int            // see Active.ID; 0 until that start
 }
 
 // isEmpty reports whether the fault affects nothing. Like Maelstrom's, the partition
