@@ -80,6 +80,17 @@ function hover(element, lines) {
   element.addEventListener('mouseleave', hideTip);
 }
 
+/**
+ * Goes to an address on this page. The scripts listen for hashchange, which the browser does not
+ * fire if the page has that address already.
+ * @param {string} hash
+ */
+function follow(hash) {
+  hideTip();
+  if (hash === location.hash) dispatchEvent(new HashChangeEvent('hashchange'));
+  else location.hash = hash;
+}
+
 // canvas empties a chart's place and puts an svg of its width there.
 function canvas(holder, height) {
   holder.replaceChildren();
@@ -91,8 +102,31 @@ function canvas(holder, height) {
 // A chart below this width has a layout for phones.
 const NARROW = 700;
 
+// Faults that overlap have their names in different lanes above a chart.
+const MAX_LANES = 6, LANE_HEIGHT = 17;
+
+/**
+ * Distributes the faults over lanes. If all lanes are taken, a fault shares the one that is free
+ * first.
+ * @template {{from: number, to: number}} Fault
+ * @param {Fault[]} faults in the order of their starts
+ * @returns {Fault[][]}
+ */
+function assignLanes(faults) {
+  const lanes = [], ends = [];
+  for (const fault of faults) {
+    let i = ends.findIndex((end) => end <= fault.from);
+    if (i < 0) i = lanes.length < MAX_LANES ? lanes.length : ends.indexOf(Math.min(...ends));
+    (lanes[i] ??= []).push(fault);
+    ends[i] = Math.max(ends[i] ?? fault.to, fault.to);
+  }
+  return lanes;
+}
+const faultLanes = assignLanes(list(data.faults));
+
 // All charts over time have the same margins, so that they line up.
-const LEFT = 72, RIGHT = 20, TOP = 30, BOTTOM = 40;
+const LEFT = 72, RIGHT = 20, BOTTOM = 40;
+const TOP = 30 + LANE_HEIGHT * Math.max(faultLanes.length - 1, 0);
 
 // timeChart is a canvas with a time axis, and with the faults shaded.
 function timeChart(name, plotHeight) {
@@ -117,27 +151,40 @@ function timeAxis(root, x, y, from, to, width, title) {
   svg('text', { x: width - RIGHT, y: y + 34, 'text-anchor': 'end' }, root, title);
 }
 
-// shadeFaults shades [from, to] wherever a fault was, with as much of a label
-// above as there is room for before the next fault.
+// shadeFaults shades [from, to] wherever a fault was, and names the faults above.
 function shadeFaults(root, x, top, bottom, from, to, labels = (f) => [`${f.number} ${f.kind}`, `${f.number}`]) {
-  const seen = list(data.faults).filter((f) => f.to >= from && f.from <= to);
+  const isSeen = (f) => f.to >= from && f.from <= to;
+  let shaded = -Infinity; // up to here; a second layer would hide the chart
+  for (const f of list(data.faults).filter(isSeen)) {
+    const a = Math.max(x(Math.max(f.from, from)), shaded), b = x(Math.min(f.to, to));
+    if (b < a) continue;
+    shaded = Math.max(b, a + 1);
+    svg('rect', { class: 'fault', x: a, y: top, width: shaded - a, height: bottom - top }, root);
+  }
+  faultLanes.forEach((lane, i) => {
+    drawLane(root, x, top - i * LANE_HEIGHT, from, to, lane.filter(isSeen), labels);
+  });
+}
+
+// drawLane draws a line for each fault, with as much of a label above as there
+// is room for before the next one.
+function drawLane(root, x, top, from, to, seen, labels) {
   let free = x(from); // up to here the room for labels is taken
   seen.forEach((f, i) => {
     const a = x(Math.max(f.from, from)), b = Math.max(x(Math.min(f.to, to)), a + 1);
-    svg('rect', { class: 'fault', x: a, y: top, width: b - a, height: bottom - top }, root);
     const edge = svg('line', { class: 'faultedge', x1: a, x2: b, y1: top, y2: top }, root);
     const limit = i + 1 < seen.length ? x(seen[i + 1].from) - 6 : x(to);
     for (const label of labels(f)) {
       const width = label.length * 6.1, at = Math.min(a, limit - width);
       if (at < free || (at < a && limit !== x(to))) continue;
-      svg('text', { class: 'fault', x: at, y: top - 8 }, root, label);
+      svg('text', { class: 'fault', x: at, y: top - 4 }, root, label);
       free = at + width + 6;
       break;
     }
-    const head = svg('rect', { x: a - 1, y: top - 20, width: b - a + 2, height: 22, fill: 'transparent', style: 'cursor:pointer' }, root);
+    const head = svg('rect', { x: a - 1, y: top + 2 - LANE_HEIGHT, width: b - a + 2, height: LANE_HEIGHT, fill: 'transparent', style: f.link ? 'cursor:pointer' : '' }, root);
     for (const e of [edge, head]) {
-      hover(e, [`fault ${f.number}: ${f.kind}`, `${inSeconds(f.from)} to ${inSeconds(f.to)}, ${duration(f.to - f.from)}`, f.who, 'click: its messages']);
-      e.addEventListener('click', () => jumpToFault(f.number));
+      hover(e, [`fault ${f.number}: ${f.kind}`, `${inSeconds(f.from)} to ${inSeconds(f.to)}, ${duration(f.to - f.from)}`, f.who, f.link ? 'click: its messages' : 'the page lacks its messages']);
+      if (f.link) e.addEventListener('click', () => follow(f.link));
     }
   });
 }

@@ -93,6 +93,9 @@ function drawThroughput() {
   html('span', {}, holder, `by the time of the answer, in bins of ${bin} s; unknown includes no answer at all`);
 }
 
+/** @type {(number: number) => string} Of a long run, only the first faults are listed. */
+const faultName = (number) => `${number} ${data.faults[number - 1]?.kind ?? 'fault'}`;
+
 function drawPhases() {
   const phases = list(data.phases), narrow = place('phases').clientWidth < NARROW, row = narrow ? 62 : 24;
   if (!phases.length) { place('phases').replaceChildren(html('p', {}, null, 'There were no operations.')); return; }
@@ -106,20 +109,21 @@ function drawPhases() {
   phases.forEach((p, i) => {
     const y = 14 + i * row, middle = y + 16, part = p.servable ? p.served / p.servable : 0;
     const bar = y + (narrow ? 22 : 5), result = narrow ? { x: from, y: y + 51 } : { x: to + 14, y: middle };
-    if (p.fault) svg('rect', { class: 'fault', x: 0, y, width: c.width, height: row }, c.root);
-    const label = p.fault ? `${p.fault} ${p.kind}` : 'whole network'; // several faults at once have long names
-    const name = svg('text', { x: 16, y: middle, class: p.fault ? 'fault' : '' }, c.root, label.length > 22 ? `${label.slice(0, 21)}…` : label);
-    svg('title', {}, name, label);
+    if (p.faults) svg('rect', { class: 'fault', x: 0, y, width: c.width, height: row }, c.root);
+    const names = list(p.faults).map(faultName);
+    const label = names.length > 1 ? `faults ${p.faults.join(', ')}` : names[0] ?? 'no fault';
+    const name = svg('text', { x: 16, y: middle, class: p.faults ? 'fault' : '' }, c.root, label.length > 22 ? `${label.slice(0, 21)}…` : label);
+    svg('title', {}, name, names.join(', ') || label);
     svg('text', { x: narrow ? to : from - 12, y: middle, 'text-anchor': 'end' }, c.root, `${(p.from / 1000).toFixed(2)} – ${inSeconds(p.to, 2)}`);
     svg('rect', { x: from, y: bar, width: to - from, height: 14, style: 'fill:var(--nothing)' }, c.root);
     svg('rect', { x: from, y: bar, width: x(part) - from, height: 14, style: 'fill:var(--ok)' }, c.root);
     const rest = p.asked - p.servable;
     if (!p.servable) {
-      svg('text', result, c.root, `all ${count(rest)} without a majority`);
+      svg('text', result, c.root, `${count(rest)} not counted`);
       return;
     }
     svg('text', { ...result, class: 'strong' }, c.root, percent(p.served, p.servable));
-    svg('text', { ...result, x: result.x + 60 }, c.root, `${count(p.served)} of ${count(p.servable)}${rest ? `; ${count(rest)} without a majority` : ''}`);
+    svg('text', { ...result, x: result.x + 60 }, c.root, `${count(p.served)} of ${count(p.servable)}${rest ? `; ${count(rest)} not counted` : ''}`);
   });
 }
 

@@ -4,7 +4,8 @@
 const view = { window: 0, from: 0, span: 100, clients: true };
 const MAX_CLIENT_ROWS = 24;
 const READABLE = 80; // messages
-const RECEIVED = 0, DROPPED = 1;
+const RECEIVED = 0, DROPPED = 1, LOST = 2;
+const DROPPED_BY = `dropped by a partition${data.player.scenarios.length ? ' or a scenario' : ''}`;
 
 // A reply has the colour of its request, as far as names tell.
 const REPLY = /_(ok|reply|response|res|result)$/;
@@ -67,22 +68,13 @@ function choose(i) {
   drawLamport();
 }
 
-function jumpToFault(number) {
-  const all = list(data.windows);
-  let best = -1;
-  all.forEach((w, i) => {
-    const n = Number((/^fault (\d+)$/.exec(w.label) || [])[1]);
-    if (n <= number && (best < 0 || n > Number(all[best].label.slice(6)))) best = i;
-  });
-  if (best >= 0) choose(best);
-  hideTip();
-  document.getElementById('lamport').scrollIntoView();
-}
-
 // The table of faults links to #fault-3 and the like.
 function followHash() {
-  const fault = /^#fault-(\d+)$/.exec(location.hash);
-  if (fault) jumpToFault(Number(fault[1]));
+  const label = /^#fault-\d+$/.test(location.hash) && location.hash.slice(1).replace('-', ' ');
+  const i = list(data.windows).findIndex((w) => w.label === label);
+  if (i < 0) return;
+  choose(i);
+  document.getElementById('lamport').scrollIntoView();
 }
 
 function zoom(factor) {
@@ -148,7 +140,11 @@ function lamportLegend(shown) {
   const present = new Set(shown.filter((m) => isNode(m[2]) && isNode(m[3])).map((m) => m[4]));
   for (const t of list(data.types)) if (present.has(t.name)) legendItem(holder, swatch(typeColour(t.name)), t.name);
   if (view.clients) legendItem(holder, swatch('var(--soft)'), 'to and from clients and services');
-  legendItem(holder, (s) => cross(s, 7, 7), 'dropped by a partition');
+  legendItem(holder, (s) => cross(s, 7, 7), DROPPED_BY);
+  if (shown.some((m) => m[5] === LOST)) {
+    const style = 'stroke:var(--soft);stroke-width:1.5;stroke-dasharray:5 3';
+    legendItem(holder, (s) => svg('path', { d: 'M0 7H14', style }, s), 'not delivered');
+  }
 }
 
 function cross(parent, x, y) {
@@ -172,7 +168,7 @@ function drawMessages(c, messages, x, yOf, bottom) {
 
 function messageWords(m) {
   const fate = m[5] === RECEIVED ? `received ${inSeconds(m[1], 4)}, after ${duration(m[1] - m[0])}`
-    : m[5] === DROPPED ? `dropped by a partition at ${inSeconds(m[1], 4)}` : 'not taken by its node before the test ended';
+    : m[5] === DROPPED ? `${DROPPED_BY} at ${inSeconds(m[1], 4)}` : `not delivered${m[8] && `: ${m[8]}`}`;
   return [`${m[4]}, ${m[2]} to ${m[3]}`, `sent ${inSeconds(m[0], 4)}, ${fate}`, { mono: m[6] }];
 }
 

@@ -17,5 +17,9 @@ addEventListener('resize', () => {
 setUpLamport();
 drawAll();
 addEventListener('hashchange', followHash);
+addEventListener('click', ({ target }) => {
+  const link = target.closest?.('a[href^="#"]');
+  if (link?.hash === location.hash) follow(link.hash);
+});
 followHash();
 document.documentElement.dataset.ready = 'yes';

@@ -2,6 +2,7 @@
 
 const ROLE_COLOURS = { leader: 'var(--leader)', follower: 'var(--follower)', candidate: 'var(--candidate)' };
 const roleColour = (role) => Object.hasOwn(ROLE_COLOURS, role) ? ROLE_COLOURS[role] : 'var(--otherrole)';
+const STOP_COLOURS = { killed: 'var(--ink)', paused: 'var(--soft)' };
 
 function drawNodes() {
   const row = 44, all = list(data.strips);
@@ -13,6 +14,8 @@ function drawNodes() {
   for (const role of ['leader', 'follower', 'candidate']) roles.delete(role);
   const known = all.some((s) => list(s.roles).length);
   if (known) for (const role of ['leader', 'follower', 'candidate', ...[...roles].slice(0, 4)]) legendItem(holder, swatch(roleColour(role)), role);
+  const states = new Set(all.flatMap((s) => list(s.stops).map((stop) => stop.state)));
+  for (const state of states) legendItem(holder, swatch(STOP_COLOURS[state]), state);
   legendItem(holder, swatch('var(--nothing)'), known ? 'role not known, or nothing asked' : 'roles are not known; nothing asked');
   legendItem(holder, swatch(servedColour(1, 1)), 'all served');
   legendItem(holder, swatch(servedColour(1, 2)), 'half');
@@ -30,6 +33,10 @@ function drawStrip(c, strip, y) {
     hover(bar(r.from, r.to, 0, 15, roleColour(r.role)), [`${strip.node}: ${r.role} in term ${r.term}`, `${inSeconds(r.from)} to ${inSeconds(r.to)}`]);
     const text = [`term ${r.term}`, `${r.term}`].find((t) => t.length * 6.5 < c.x(r.to) - c.x(r.from) - 4);
     if (r.role === 'leader' && text) svg('text', { x: (c.x(r.from) + c.x(r.to)) / 2, y: y + 11.5, 'text-anchor': 'middle', class: 'onleader' }, c.root, text);
+  }
+  for (const { from, to, state } of list(strip.stops)) {
+    const lines = [`${strip.node}: ${state}`, `${inSeconds(from)} to ${inSeconds(to)}`];
+    hover(bar(from, to, 4, 7, STOP_COLOURS[state]), lines);
   }
   const bin = data.rate.bin * 1000;
   list(strip.asked).forEach((asked, i) => {

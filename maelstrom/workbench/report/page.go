@@ -225,13 +225,9 @@ func newPage(s Story) (page, error) {
 	if err := p.addCode(); err != nil {
 		return p, err
 	}
-	p.Faults, p.FaultsNote = faultRows(s)
 	d := &p.Data
 	d.End, d.Nodes, d.Types = millis(s.End), s.Nodes, typeRows(r.Figures)
 	d.Functions = slices.Sorted(maps.Keys(r.Figures.ByFunction))
-	for _, f := range p.Faults {
-		d.Faults = append(d.Faults, f.data())
-	}
 	d.Points, p.PointsNote = points(s.Ops, d.Functions, s.Nodes, s.End)
 	d.Rate = throughput(s.Ops, s.End)
 	d.Phases, p.PhasesNote = phaseBars(s)
@@ -241,8 +237,11 @@ func newPage(s Story) (page, error) {
 		p.Changes, p.ChangesNote = changeRows(s)
 		d.Members = memberChart(s, p.Changes)
 	}
-	err := p.addMessages(s)
-	return p, err
+	if err := p.addMessages(s); err != nil {
+		return p, err
+	}
+	p.addFaults(s)
+	return p, nil
 }
 
 // addMessages adds the Lamport diagram and the player, and Porcupine's page if they leave room.

@@ -9,6 +9,7 @@ import (
 
 	"maelraft/maelstrom/workbench/faults"
 	"maelraft/maelstrom/workbench/figures"
+	"maelraft/maelstrom/workbench/members"
 )
 
 const (
@@ -20,15 +21,54 @@ const (
 	maxWho = 300
 )
 
-// faultRow is a line of the list of faults; numbers start at 1.
-type faultRow struct {
+// faultSpan is one fault, from its start to its end. Faults may overlap.
+type faultSpan struct {
+	faults.Active // its Nodes are those of all its phases
+	// Number is its position in the order of the starts, from 1.
 	Number   int
-	Kind     string
 	From, To time.Duration
-	Leader   string
-	Who      string
-	Outage   string // the longest that overlaps the fault
-	Lost     bool   // see faultData
+	first    int // the index of its first phase
+}
+
+// faultSpans returns the faults in the order of their starts.
+func faultSpans(s Story) (all []faultSpan) {
+	indexes := map[int]int{} // by ID
+	for i, p := range s.Phases {
+		for _, a := range p.Active {
+			if _, ok := indexes[a.ID]; !ok {
+				indexes[a.ID] = len(all)
+				all = append(all, faultSpan{Active: a, Number: len(all) + 1, From: p.At, first: i})
+			}
+			f := &all[indexes[a.ID]]
+			f.To = s.phaseEnd(i)
+			if !slices.Equal(f.Nodes, a.Nodes) {
+				f.Nodes = members.SortedSet(slices.Concat(f.Nodes, a.Nodes))
+			}
+		}
+	}
+	return all
+}
+
+// describeTargets names the nodes or the links of a fault, and its share or delay.
+func describeTargets(a faults.Active) string {
+	text := cmp.Or(a.Links, strings.Join(a.Nodes, " "))
+	if a.Value != "" {
+		text += ", " + a.Value
+	}
+	return clip(text, maxWho)
+}
+
+// describeFault names a fault and its targets.
+func describeFault(a faults.Active) string { return a.Name + " (" + describeTargets(a) + ")" }
+
+// faultRow is a line of the list of faults.
+type faultRow struct {
+	faultSpan
+	Leader string
+	Who    string
+	Outage string // the longest that overlaps the fault
+	Lost   bool   // see faultData
+	Link   string // the address of its messages on the page, or "" if the page lacks them
 }
 
 // faultData is a fault in the charts.
@@ -39,10 +79,11 @@ type faultData struct {
 	To     float64 `json:"to"`
 	Who    string  `json:"who"`
 	Lost   bool    `json:"lost"` // the fault separated a known leader from the majority
+	Link   string  `json:"link"`
 }
 
 func (f faultRow) data() faultData {
-	return faultData{f.Number, f.Kind, millis(f.From), millis(f.To), f.Who, f.Lost}
+	return faultData{f.Number, f.Name, millis(f.From), millis(f.To), f.Who, f.Lost, f.Link}
 }
 
 // Lasted is how long the fault was active.
@@ -56,49 +97,49 @@ func (s Story) phaseEnd(i int) time.Duration {
 	return max(s.End, s.Phases[i].At)
 }
 
-func faultRows(s Story) ([]faultRow, string) {
-	var rows []faultRow
-	number := 0
+// addFaults adds the table of faults and their shades. The page must have its messages.
+func (p *page) addFaults(s Story) {
+	all := faultSpans(s)
+	if len(all) > maxFaults {
+		p.FaultsNote = fmt.Sprintf("The first %d of %d faults are listed and shaded.",
+			maxFaults, len(all))
+		all = all[:maxFaults]
+	}
 	outages := s.FindOutages()
-	for i, p := range s.Phases {
-		if p.Kind == "" {
-			continue
+	for _, f := range all {
+		start := s.Phases[f.first]
+		row := faultRow{
+			faultSpan: f, Leader: start.Leader, Who: describeTargets(f.Active),
+			Link: p.Data.linkTo(f),
 		}
-		number++
-		if number > maxFaults {
-			continue
+		if f.first > 0 && slices.Contains(s.Phases[f.first-1].Down, row.Leader) {
+			row.Leader = "" // its last status reply precedes its kill
 		}
-		row := faultRow{Number: number, Kind: p.Kind, From: p.At, To: s.phaseEnd(i), Leader: p.Leader, Who: clip(describeTargets(p, s.Nodes), maxWho)}
-		row.Lost = p.StartsFault() && p.At <= s.End && s.TakesLeader(p)
-		if o := figures.Longest(outages, figures.Span{From: row.From, To: row.To}); o.Length > 0 {
+		row.Lost = start.StartsFault() && f.From <= s.End && s.TakesLeader(start)
+		if o := figures.Longest(outages, figures.Span{From: f.From, To: f.To}); o.Length > 0 {
 			row.Outage = fmt.Sprintf("%.0f ms", o.MS())
 		}
-		rows = append(rows, row)
+		p.Faults = append(p.Faults, row)
+		p.Data.Faults = append(p.Data.Faults, row.data())
 	}
-	if number > maxFaults {
-		return rows, fmt.Sprintf("The first %d of %d faults are listed and shaded.", maxFaults, number)
-	}
-	return rows, ""
 }
 
-// describeTargets describes the nodes and links that the active faults affect.
-func describeTargets(p faults.Phase, nodes []string) string {
-	var parts []string
-	if len(p.Nodes) > 0 {
-		parts = append(parts, "at "+strings.Join(p.Nodes, " "))
+// linkTo returns the address of a fault's start in the Lamport diagram, or else in the player, or
+// "" if neither has it.
+func (d *chartData) linkTo(f faultSpan) string {
+	label := faultLabel(f.Number)
+	if slices.ContainsFunc(d.Windows, func(w windowData) bool { return w.Label == label }) {
+		return fmt.Sprintf("#fault-%d", f.Number)
 	}
-	switch cuts := p.Grudge.Words(nodes); {
-	case len(p.LinkFaults) > 0:
-		parts = append(parts, p.LinkFaults...)
-		if len(p.Grudge) > 0 {
-			parts = append(parts, "cut: "+cuts)
+	if at := millis(f.From); at < d.Player.From || at > d.Player.To {
+		return ""
+	}
+	for _, m := range d.Player.Marks {
+		if m.fault == f.Number {
+			return fmt.Sprintf("#mark-%d", m.Number)
 		}
-	case len(p.Nodes) > 0:
-		parts = append(parts, "links: "+cuts)
-	default:
-		return cuts
 	}
-	return strings.Join(parts, "; ")
+	return ""
 }
 
 // phaseData is the bar of one phase: how many requests were issued, how many of them were servable,
@@ -106,8 +147,7 @@ func describeTargets(p faults.Phase, nodes []string) string {
 type phaseData struct {
 	From     float64 `json:"from"`
 	To       float64 `json:"to"`
-	Kind     string  `json:"kind"`  // "" between faults
-	Fault    int     `json:"fault"` // its number, or 0
+	Faults   []int   `json:"faults"` // the numbers of the active ones
 	Asked    int     `json:"asked"`
 	Servable int     `json:"servable"`
 	Served   int     `json:"served"`
@@ -116,12 +156,14 @@ type phaseData struct {
 // phaseBars assigns requests to phases by invocation time. Phases without requests have no bar.
 func phaseBars(s Story) ([]phaseData, string) {
 	all := make([]phaseData, len(s.Phases))
-	fault := 0
+	numbers := map[int]int{} // by ID
+	for _, f := range faultSpans(s) {
+		numbers[f.ID] = f.Number
+	}
 	for i, p := range s.Phases {
-		all[i] = phaseData{From: millis(p.At), To: millis(s.phaseEnd(i)), Kind: p.Kind}
-		if p.Kind != "" {
-			fault++
-			all[i].Fault = fault
+		all[i] = phaseData{From: millis(p.At), To: millis(s.phaseEnd(i))}
+		for _, a := range p.Active {
+			all[i].Faults = append(all[i].Faults, numbers[a.ID])
 		}
 	}
 	i := 0

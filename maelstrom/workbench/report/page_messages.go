@@ -14,7 +14,9 @@ const (
 	// maxEmbedded is how many messages the Lamport diagram holds, over all windows.
 	maxEmbedded = 3000
 	// maxFaultWindows is how many faults get a window.
-	maxFaultWindows = 10
+	maxFaultWindows = 30
+	// minQuota is how many messages the start and the first anomaly get among many faults.
+	minQuota = 250
 	// maxWindow is the maximum distance of a message from the focus of its window.
 	maxWindow = 3 * time.Second
 	// beforeFault and beforeAnomaly weight the time before a window's focus. The interesting
@@ -41,13 +43,33 @@ type windowData struct {
 }
 
 // messageData is a message in the Lamport diagram: sent, received or dropped
-// at, src, dest, type, fate, body, id.
-type messageData [8]any
+// at, src, dest, type, fate, body, id, and why it was lost.
+type messageData [9]any
+
+// idColumn is the index of a message's id in its messageData.
+const idColumn = 7
 
 // dataOf converts a line of a window for the page.
 func dataOf(l network.JournalRecord) messageData {
-	return messageData{millis(l.Sent), millis(l.End), l.Src, l.Dest, l.Type, l.Fate, l.Body, l.ID}
+	return messageData{
+		millis(l.Sent), millis(l.End), l.Src, l.Dest, l.Type, l.Fate, unescapeHTML(l.Body), l.ID,
+		lossTexts[l.LostTo],
+	}
 }
+
+// lossTexts says why a message was not delivered. No text may be longer than maxName.
+var lossTexts = map[string]string{
+	network.LostToLoss:  "the network lost it",
+	network.LostToKill:  "its receiver was down",
+	network.LostToPause: "its paused receiver's queue was full",
+	network.LostToStdin: "its receiver's stdin was closed",
+	network.LostToEnd:   "the test ended first",
+}
+
+// unescapeHTML restores the characters of a JSON text that Go's encoder escapes by default. The
+// first pair skips an escaped backslash, which starts no other escape.
+var unescapeHTML = strings.NewReplacer(
+	`\\`, `\\`, `\u003c`, "<", `\u003e`, ">", `\u0026`, "&").Replace
 
 // window collects the messages closest to a point in time, its focus.
 type window struct {
@@ -139,7 +161,7 @@ func windows(s Story, observe func(network.JournalRecord)) ([]windowData, string
 			out = append(out, w.data())
 		}
 	}
-	return out, describeWindows(out, len(faultTimes(s))) + describeJournal(summary), nil
+	return out, describeWindows(out, len(faultSpans(s))) + describeJournal(summary), nil
 }
 
 // isStatus reports whether a message belongs to one of the bench's status polls.
@@ -189,27 +211,26 @@ func plannedWindows(s Story) []*window {
 	if at, label, ok := anomaly(s); ok {
 		plan = append(plan, &window{label: label, focus: at, before: beforeAnomaly})
 	}
-	faults := faultTimes(s)
-	n := min(len(faults), maxFaultWindows)
-	for i := range n {
-		k := i * len(faults) / n
-		plan = append(plan, &window{label: fmt.Sprintf("fault %d", k+1), focus: faults[k], before: beforeFault})
-	}
+	faults := faultSpans(s)
+	listed := faults[:min(len(faults), maxFaults)]
+	n := min(len(listed), maxFaultWindows)
+	left := maxEmbedded
 	for _, w := range plan {
-		w.quota, w.reach = maxEmbedded/len(plan), maxWindow
+		w.quota, w.reach = max(maxEmbedded/(len(plan)+n), minQuota), maxWindow
+		left -= w.quota
+	}
+	for i := range n {
+		f := listed[i*len(listed)/n]
+		plan = append(plan, &window{
+			label: faultLabel(f.Number), focus: f.From, before: beforeFault,
+			quota: left / n, reach: maxWindow,
+		})
 	}
 	return plan
 }
 
-func faultTimes(s Story) []time.Duration {
-	var times []time.Duration
-	for _, p := range s.Phases {
-		if p.Kind != "" {
-			times = append(times, p.At)
-		}
-	}
-	return times
-}
+// faultLabel returns the label of a fault's window.
+func faultLabel(number int) string { return fmt.Sprintf("fault %d", number) }
 
 // anomaly returns the time to focus on in a failed test: that of the first finding that has one.
 func anomaly(s Story) (time.Duration, string, bool) {

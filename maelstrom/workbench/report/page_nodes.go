@@ -21,6 +21,8 @@ const (
 type stripData struct {
 	Node  string     `json:"node"`
 	Roles []roleData `json:"roles"`
+	// Stops lists the intervals in which the node was killed or paused, and so had no role.
+	Stops []stopData `json:"stops"`
 	// Asked and Served count requests per bin (that of rateData) by invocation.
 	Asked  []int `json:"asked"`
 	Served []int `json:"served"`
@@ -36,6 +38,13 @@ type roleData struct {
 	Term int64   `json:"term"`
 }
 
+// stopData is an interval in which a node did not run. State is "killed" or "paused".
+type stopData struct {
+	From  float64 `json:"from"`
+	To    float64 `json:"to"`
+	State string  `json:"state"`
+}
+
 func strips(s Story) []stripData {
 	bin := binFor(s.End)
 	n := bins(s.End, bin)
@@ -46,8 +55,10 @@ func strips(s Story) []stripData {
 	}
 	alone := apart(s)
 	for i, id := range s.Nodes {
+		stopped := stops(s, id)
 		out[i] = stripData{
-			Node: id, Roles: roles(samples[id], s.End), Apart: alone[id],
+			Node: id, Roles: roles(samples[id], stopped, s.End), Apart: alone[id],
+			Stops: stopped[:min(len(stopped), maxFaults)],
 			Asked: make([]int, n), Served: make([]int, n),
 		}
 	}
@@ -65,26 +76,57 @@ func strips(s Story) []stripData {
 	return out
 }
 
-// roles merges a node's status replies into intervals. It leaves a gap where replies are more than
-// sampleLasts apart.
-func roles(samples []members.Sample, end time.Duration) []roleData {
-	var out []roleData
-	for i, x := range samples {
-		to := min(x.At+sampleLasts, end)
-		if i+1 < len(samples) {
-			to = min(to, samples[i+1].At)
-		}
-		role := clip(x.Role, 40)
-		if last := len(out) - 1; last >= 0 && out[last].Role == role && out[last].Term == x.Term && out[last].To == millis(x.At) {
-			out[last].To = millis(to)
+// stops returns the intervals of the load in which a node was killed or paused.
+func stops(s Story, id string) (all []stopData) {
+	for i, p := range s.Phases {
+		if isRunning(p, id) || p.At >= s.End {
 			continue
 		}
-		if len(out) == maxRoles {
-			break
+		next := stopData{millis(p.At), millis(min(s.phaseEnd(i), s.End)), "paused"}
+		if slices.Contains(p.Down, id) {
+			next.State = "killed"
 		}
-		out = append(out, roleData{millis(x.At), millis(to), role, x.Term})
+		last := len(all) - 1
+		if last >= 0 && all[last].State == next.State && all[last].To == next.From {
+			all[last].To = next.To
+			continue
+		}
+		all = append(all, next)
+	}
+	return all
+}
+
+// roles merges a node's status replies into intervals. It leaves a gap where replies are more than
+// sampleLasts apart, and from each stop to the first reply after it.
+func roles(samples []members.Sample, stopped []stopData, end time.Duration) []roleData {
+	var out []roleData
+	for i, x := range samples {
+		next := roleData{millis(x.At), millis(min(x.At+sampleLasts, end)), clip(x.Role, 40), x.Term}
+		if i+1 < len(samples) {
+			next.To = min(next.To, millis(samples[i+1].At))
+		}
+		for len(stopped) > 0 && stopped[0].To <= next.From {
+			stopped = stopped[1:]
+		}
+		if len(stopped) > 0 {
+			next.To = min(next.To, stopped[0].From)
+		}
+		last := len(out) - 1
+		switch {
+		case next.To <= next.From: // the bench has read the reply during a stop, or after the end
+		case last >= 0 && out[last].isContinuedBy(next):
+			out[last].To = next.To
+		case len(out) == maxRoles:
+			return out
+		default:
+			out = append(out, next)
+		}
 	}
 	return out
+}
+
+func (r roleData) isContinuedBy(next roleData) bool {
+	return r.Role == next.Role && r.Term == next.Term && r.To == next.From
 }
 
 // apart returns, for each node, the intervals in which no majority could have served it.

@@ -49,8 +49,14 @@ func fakeStory(n int) Story {
 	cut := network.Split(nodes[:2], nodes[2:])
 	f := &figures.Facts{
 		Nodes: nodes, End: end, Patience: time.Second, Late: &clock.Lateness{},
-		Phases: []faults.Phase{{}, {At: end / 4, Kind: "majority", Grudge: cut, Leader: "n0"}, {At: end / 2}, {At: 3 * end / 4, Kind: hostile, Grudge: cut}},
+		Phases: []faults.Phase{
+			{},
+			cutPhase(end/4, "partition", cut, nodes),
+			{At: end / 2},
+			cutPhase(3*end/4, hostile, cut, nodes),
+		},
 	}
+	f.Phases[1].Leader = "n0"
 	for i := range n {
 		o := &history.Op{
 			Operation: operation{[]string{"read", "write", "cas"}[i%3], strconv.Itoa(i)}, Node: nodes[i%5], Process: i % 10, Outcome: history.OK,
@@ -313,7 +319,7 @@ func TestRoles(t *testing.T) {
 	got := roles([]members.Sample{
 		at(100, "follower", 1), at(600, "follower", 1), at(1100, "leader", 2), // then silence
 		at(9000, "leader", 2), at(9500, "leader", 3),
-	}, 10*time.Second)
+	}, nil, 10*time.Second)
 	want := []roleData{{100, 1100, "follower", 1}, {1100, 2600, "leader", 2}, {9000, 9500, "leader", 2}, {9500, 10000, "leader", 3}}
 	if fmt.Sprint(got) != fmt.Sprint(want) {
 		t.Errorf("%v", got)
@@ -331,7 +337,7 @@ func TestPhaseBars(t *testing.T) {
 	asked, servable, served := 0, 0, 0
 	for i, b := range bars {
 		asked, servable, served = asked+b.Asked, servable+b.Servable, served+b.Served
-		if b.Asked != 100 || (b.Fault > 0) != (i%2 == 1) {
+		if b.Asked != 100 || (len(b.Faults) > 0) != (i%2 == 1) {
 			t.Errorf("bar %d: %+v", i, b)
 		}
 	}

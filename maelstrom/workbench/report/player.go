@@ -142,7 +142,7 @@ func (b *playerBuilder) flush() {
 }
 
 func (b *playerBuilder) addBody(id int, body string) {
-	b.data.Bodies[id], _ = json.Marshal(body) // a string always marshals
+	b.data.Bodies[id], _ = json.Marshal(unescapeHTML(body)) // a string always marshals
 	b.size += len(b.data.Bodies[id]) + len(`"1234567":,`)
 }
 
@@ -159,7 +159,7 @@ func (b *playerBuilder) finish(s Story, windows []windowData) (playerData, strin
 	embedded := map[any]bool{}
 	for _, w := range windows {
 		for _, m := range w.Messages {
-			embedded[m[len(m)-1]] = true
+			embedded[m[idColumn]] = true
 		}
 	}
 	b.nearby.trim()

@@ -100,5 +100,5 @@ func shortScalar(v gjson.Result) string {
 	if v.Type == gjson.JSON || v.Type == gjson.Null || len(v.Raw) > maxName {
 		return ""
 	}
-	return strings.Clone(v.Raw)
+	return strings.Clone(unescapeHTML(v.Raw))
 }

@@ -2,6 +2,7 @@ package report
 
 import (
 	"encoding/binary"
+	"maps"
 	"runtime"
 	"slices"
 	"strings"
@@ -40,7 +41,8 @@ const (
 //     of the chunk
 //   - its time in flight in microseconds, and its fate
 //   - its source, destination and type, as indexes into the strings
-//   - its Raft fields, each a key (name*fieldTypes + type) and a value, and then 0
+//   - its Raft fields and the reason for its loss, each a key (name*fieldTypes + type) and a value,
+//     and then 0
 //
 // The fields have the names of Figure 2, so the script knows no node's dialect. If the messages
 // exceed the limit, a recording keeps the consecutive chunks that end just after the opening time,
@@ -83,9 +85,12 @@ func newRecording(nodes []string, opening time.Duration, limit int) *recording {
 	names := "... rpc term prevLogIndex prevLogTerm leaderCommit entries success matchIndex msgId " +
 		"inReplyTo origin target lastLogIndex lastLogTerm lastIncludedIndex lastIncludedTerm " +
 		"voteGranted role votedFor commitIndex status init leader candidate follower " +
-		"snapshotIndex chunk"
+		"snapshotIndex chunk loss"
 	for _, name := range slices.Concat(strings.Fields(names), nodes) {
 		r.intern(name)
+	}
+	for _, text := range slices.Sorted(maps.Values(lossTexts)) {
+		r.intern(text)
 	}
 	for kind := raftmsg.RequestVote; kind < raftmsg.Other; kind++ {
 		r.intern(kind.String())
@@ -161,6 +166,9 @@ func (r *recording) add(l network.JournalRecord, m *raftmsg.Message) {
 		r.putStatus(l.Body)
 	} else if m.Kind != 0 {
 		r.putRaft(l, m)
+	}
+	if text := lossTexts[l.LostTo]; text != "" {
+		r.putString("loss", text)
 	}
 	r.put(0)
 	c.bytes, c.id, c.sent, c.to = append(c.bytes, r.buffer...), id, sent, max(c.to, l.End)

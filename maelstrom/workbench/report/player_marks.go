@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"maelraft/maelstrom/workbench/faults"
+	"maelraft/maelstrom/workbench/internal/faultplan"
 	"maelraft/maelstrom/workbench/network"
 )
 
@@ -46,6 +47,8 @@ type mark struct {
 	Number int `json:"-"`
 	// rank is the position of its finding in shownFindings, from 1, and 0 for other marks.
 	rank int
+	// fault is the number of the fault that starts at the mark, or 0.
+	fault int
 	// First is set on the mark of the problem to start with.
 	First bool `json:"first,omitempty"`
 	// Stop is set on the last mark of a scenario that was not reached.
@@ -127,11 +130,9 @@ func stopMarks(s Story) (all []mark) {
 }
 
 func faultMarks(s Story) (all []mark) {
-	for _, p := range s.Phases {
-		if p.Kind != "" && !p.Ends {
-			title := "Fault: " + describePhase(p, s.Nodes)
-			all = append(all, mark{At: millis(p.At), Kind: markFault, Title: title})
-		}
+	for _, f := range faultSpans(s) {
+		title := "Fault: " + describeFault(f.Active)
+		all = append(all, mark{At: millis(f.From), Kind: markFault, Title: title, fault: f.Number})
 	}
 	return all
 }
@@ -161,6 +162,7 @@ type playerPhase struct {
 	Text   string   `json:"text,omitempty"`
 	Down   []string `json:"down,omitempty"`
 	Paused []string `json:"paused,omitempty"`
+	Wiped  []string `json:"wiped,omitempty"` // among Down
 	// Cuts has the indexes of the sender and the receiver of each cut link, in a small cluster.
 	Cuts [][2]int `json:"cuts,omitempty"`
 	// Degraded has those of each link that a plan names as slow or lossy.
@@ -178,11 +180,12 @@ func playerPhases(s Story, from, to time.Duration) []playerPhase {
 			continue
 		}
 		if len(all) == maxPlayerPhases {
-			return append(all, playerPhase{At: millis(p.At), Text: "not shown from here on"})
+			const text = "Faults are not shown from here on"
+			return append(all, playerPhase{At: millis(p.At), Text: text})
 		}
-		phase := playerPhase{At: millis(p.At), Down: p.Down, Paused: p.Paused}
-		if p.Kind != "" {
-			phase.Text = clip(describePhase(p, s.Nodes), maxWho)
+		phase := playerPhase{
+			At: millis(p.At), Text: describePhase(p),
+			Down: p.Down, Paused: p.Paused, Wiped: wipedNodes(p),
 		}
 		if len(s.Nodes) <= maxLinkedNodes {
 			phase.Cuts = cutLinks(p, s.Nodes)
@@ -199,23 +202,31 @@ func isRunning(p faults.Phase, id string) bool {
 	return !slices.Contains(p.Down, id) && !slices.Contains(p.Paused, id)
 }
 
-func runningNodes(p faults.Phase, nodes []string) []string {
-	return slices.DeleteFunc(slices.Clone(nodes), func(id string) bool { return !isRunning(p, id) })
+// describePhase names each active fault with its targets. It omits a pause of killed nodes.
+func describePhase(p faults.Phase) string {
+	var texts []string
+	for _, a := range p.Active {
+		if a.Links != "" || len(a.Nodes) > 0 {
+			texts = append(texts, describeFault(a))
+		}
+	}
+	switch len(texts) {
+	case 0:
+		return ""
+	case 1:
+		return "Fault: " + texts[0]
+	}
+	return clip("Faults: "+strings.Join(texts, ", "), maxWho)
 }
 
-// describePhase names the active faults, their targets and the cut links between running nodes.
-func describePhase(p faults.Phase, nodes []string) string {
-	text, running := p.Kind, runningNodes(p, nodes)
-	if len(p.Nodes) > 0 {
-		text += "; affects " + strings.Join(p.Nodes, " ")
+// wipedNodes lists the nodes that are down because of a wipe.
+func wipedNodes(p faults.Phase) (nodes []string) {
+	for _, a := range p.Active {
+		if a.Name == faultplan.Wipe {
+			nodes = append(nodes, a.Nodes...)
+		}
 	}
-	for _, fault := range p.LinkFaults {
-		text += "; " + fault
-	}
-	if len(cutLinks(p, running)) > 0 {
-		text += "; partition " + p.Grudge.Words(running)
-	}
-	return text
+	return nodes
 }
 
 // cutLinks lists the cut links between running nodes.

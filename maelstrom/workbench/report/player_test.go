@@ -78,8 +78,8 @@ func raftStory() Story {
 	s := validStory(3, j)
 	s.Phases = []faults.Phase{
 		{},
-		{At: 300 * ms, Kind: "one", Grudge: network.Split(s.Nodes[:2], s.Nodes[2:])},
-		{At: 700 * ms, Kind: "kill one", Nodes: []string{"n1"}, Down: []string{"n1"}},
+		cutPhase(300*ms, "partition", network.Split(s.Nodes[:2], s.Nodes[2:]), s.Nodes),
+		phaseOf(700*ms, onNodes(1, "kill", "n1")),
 		{At: 800 * ms, Ends: true},
 	}
 	s.Result.Raft = &Raft{Findings: []RaftFinding{{
@@ -125,7 +125,7 @@ func failoverStory() Story {
 	exchange(700, "n1", "n2", 2, 3, 4, `{"term":2,"op":{"type":"rename","key":"x"}}`, true)
 	s := validStory(3, j)
 	cut := network.Split(s.Nodes[:1], s.Nodes[1:])
-	s.Phases = append(s.Phases, faults.Phase{At: 250 * ms, Kind: "leader-cut", Grudge: cut})
+	s.Phases = append(s.Phases, cutPhase(250*ms, "partition", cut, s.Nodes))
 	return s
 }
 
@@ -152,7 +152,7 @@ func hostileStory() Story {
 		`"term":1,"prev_log_index":9e15,"entries":[{"op":%s}]`, text)
 	j.send(100*ms, "n1", "n2", "append_entries_res", `"term":1,"success":true,"match_index":9e15`)
 	s := validStory(3, j)
-	s.Phases = append(s.Phases, faults.Phase{At: 10 * ms, Kind: hostile})
+	s.Phases = append(s.Phases, phaseOf(10*ms, onNodes(1, hostile, hostile)))
 	s.Captions = []Caption{{30 * ms, hostile, hostile}}
 	s.Result.Violations = []*protocol.Violation{{Node: "n0", Why: hostile, At: 90 * ms}}
 	s.Result.Scenarios = []Scenario{{Name: hostile, Reached: true, Steps: []ScenarioStep{{Text: hostile}}}}
@@ -170,7 +170,7 @@ func broadcastStory() Story {
 	}
 	s := validStory(25, j)
 	split := network.Split(nodes[:10], nodes[10:])
-	s.Phases = append(s.Phases, faults.Phase{At: 100 * ms, Kind: "majority", Grudge: split})
+	s.Phases = append(s.Phases, cutPhase(100*ms, "partition", split, nodes))
 	s.Ops[9].Node = "n0"
 	s.Result.Checked.Strict.Report("lost", s.Ops[9:10], "it is gone")
 	return s
@@ -211,6 +211,7 @@ func TestPlayerPages(t *testing.T) {
 		"failed-stage": failedStageStory(),
 		"crowded-6":    crowdedStory(6), "crowded-25": crowdedStory(25),
 		"crowded-replay": crowdedReplay(), "snapshots": snapshotStory(),
+		"overlap": overlapStory(), "many-faults": manyFaultsStory(45),
 	}
 	if *playerPages != "" {
 		stories["long"] = longStory()

@@ -117,7 +117,7 @@ func TestResultNamesTheLinks(t *testing.T) {
 			`"links":{"n0":["n1"],"n1":["n0","n2"],"n2":["n1"]}`, `"grudge":{"n0":["n1"]}`,
 		},
 		readFile(t, r.Store, report.PageFile): {
-			">slow links n1 | n0, n2<", `"degraded":[[0,1],[1,0],[1,2],[2,1]]`,
+			">links n1 | n0, n2, 40ms<", `"degraded":[[0,1],[1,0],[1,2],[2,1]]`,
 		},
 	} {
 		for _, want := range wanted {

@@ -114,7 +114,7 @@ test('works by keyboard', async (t) => {
   assert.match(await textOf(page, 'mark'), /election, step 1 of 1[^]*n0 wins/);
   assert.match(await textOf(page, 'situation'), /Scenario election controls the network/);
   await press(page, 'Shift+ArrowRight', 'Shift+ArrowRight', 'Shift+ArrowLeft');
-  assert.match(await textOf(page, 'mark'), /Fault: one/);
+  assert.match(await textOf(page, 'mark'), /Fault: partition \(n2 \| n0 n1\)/);
   await press(page, 'Home', 'PageDown', ...Array(6).fill('ArrowUp'));
   assert.equal(await page.inputValue('#player-speed'), '1');
   await press(page, 'Space');
@@ -134,6 +134,90 @@ test('works by pointer', async (t) => {
   assert.equal(await textOf(page, 'clock'), '0.5000 s');
   await page.click('#scenarios a');
   await page.locator('#player-mark', { hasText: 'n0 wins' }).waitFor();
+});
+
+test('a link to the player works each time', async (t) => {
+  const page = await openPlayer(browser, t, 'raft.html');
+  for (let i = 0; i < 3; i++) {
+    await press(page, 'Home');
+    assert.equal(await textOf(page, 'clock'), '0.0000 s');
+    await page.getByText('show in the player').click();
+    await page.locator('#player-clock', { hasText: '0.5000 s' }).waitFor();
+    await page.waitForFunction(() => (
+      Math.abs(document.getElementById('player-frame').getBoundingClientRect().top) < 50));
+  }
+});
+
+test('Space plays after a click on a button, and stays in full screen', async (t) => {
+  const page = await openPlayer(browser, t, 'raft.html#t=0');
+  await press(page, ...Array(4).fill('ArrowDown')); // the run must not end by itself
+  const fullScreen = page.getByRole('button', { name: 'Full screen' });
+  const isFull = () => Boolean(document.fullscreenElement);
+  for (const use of [() => fullScreen.click(), () => fullScreen.press('Enter')]) {
+    await use();
+    await page.waitForFunction(isFull);
+    await press(page, 'Space');
+    assert.equal(await textOf(page, 'play'), 'Pause');
+    await page.getByRole('button', { name: 'Step' }).click();
+    await press(page, 'Space');
+    assert.equal(await textOf(page, 'play'), 'Pause');
+    assert.ok(await page.evaluate(isFull));
+    await press(page, 'Space', 'f');
+    await page.waitForFunction(() => !document.fullscreenElement);
+  }
+});
+
+test('a stopped node does not lead, and a wiped one has no log', async (t) => {
+  const page = await openPlayer(browser, t, 'overlap.html');
+  const expected = {
+    '0.2500': ['n0 leads term 1 · No fault', 'n0 leader 1 – 1: 1* 1', 'n1 follower 1 – 1: 1* 1'],
+    '0.3500': ['No leader · Fault: pause (n0)', 'n0 ? 1 – 1: 1* 1', 'n1 follower 1 – 1: 1* 1'],
+    '0.4500': ['n0 leads term 1 · No fault', 'n0 leader 1 – 1: 1* 1', 'n1 follower 1 – 1: 1* 1'],
+    '0.6500': ['No leader · Faults: power-cut (n0), wipe (n1)', 'n0 ? 1 – 1: 1* 1', 'n1 ? ? – 0:'],
+    // Both have restarted, and have not got init yet.
+    '0.8500': ['No leader · Fault: loss (all links, 30%)', 'n0 ? 1 – 1: 1* 1', 'n1 ? ? – 0:'],
+    // No message has shown what n1 now has at index 1.
+    '0.9900': ['n1 leads term 2 · Fault: loss (all links, 30%)',
+      'n0 ? 1 – 1: 1* 1!', 'n1 leader 2 – 0: ? 2!'],
+  };
+  for (const [time, want] of Object.entries(expected)) {
+    await goTo(page, time);
+    const [n0, n1] = await nodeStates(page);
+    assert.deepEqual([await textOf(page, 'situation'), n0, n1], want, `at ${time} s`);
+  }
+  assert.equal(await page.locator('#player-track rect.leadership').count(), 3);
+});
+
+test('says why a message was not delivered, and shows its text', async (t) => {
+  const page = await openPlayer(browser, t, 'overlap.html#t=0.551');
+  assert.match(await textOf(page, 'messages'), /n2 → n0 \(not delivered\) text: "<b>&"/);
+  await press(page, 'm');
+  assert.match(await textOf(page, 'messages'), /not delivered: its receiver was down[^]*"<b>&"/);
+  assert.equal(await page.locator('#player-messages b').count(), 0);
+  await page.click('#faults a[href="#fault-2"]');
+  await page.locator('.controls button.on', { hasText: 'fault 2' }).waitFor();
+  await page.locator('#lamport .hit').first().dispatchEvent('mousemove');
+  assert.match(await page.textContent('#tip'), /not delivered: its receiver was down.*"<b>&"/);
+});
+
+test('each link of the table of faults opens its own fault', async (t) => {
+  const page = await openPlayer(browser, t, 'many-faults.html');
+  const rows = await page.locator('#faults tbody tr').all();
+  assert.equal(rows.length, 45);
+  for (const row of [rows[0], rows[1], rows[2], rows[10], rows[11], rows[43], rows[44]]) {
+    const [number, , from] = await row.locator('td').allTextContents();
+    const link = row.locator('a');
+    const isInDiagram = (await link.getAttribute('href')).startsWith('#fault');
+    const shown = isInDiagram
+      ? page.locator('.controls button.on', { hasText: new RegExp(`^fault ${number}$`) })
+      : page.locator('#player-mark', { hasText: `at ${from}0 s` });
+    for (let i = 0; i < 2; i++) {
+      await link.dispatchEvent('click');
+      await shown.waitFor();
+      await page.locator('.controls button').first().dispatchEvent('click');
+      await page.locator('#player-frame').press('End');
+    }
+  }
 });
 
 test('a lesson leads the page and pauses at each caption', async (t) => {
@@ -271,12 +355,12 @@ test('shows the values that the committed entries of each node store', async (t)
 test('a valid run opens before its first fault, and soon shows the failover', async (t) => {
   const page = await openPlayer(browser, t, 'failover.html');
   assert.equal(await textOf(page, 'situation'), 'n0 leads term 1 · No fault');
-  assert.match(await textOf(page, 'mark'), /Next, at 0.2500 s: Fault: leader-cut/);
+  assert.match(await textOf(page, 'mark'), /Next, at 0.2500 s: Fault: partition/);
   await page.clock.install();
   await page.clock.pauseAt(Date.now() + 60_000);
   await press(page, 'Space');
   await page.clock.runFor(2000);
-  assert.match(await textOf(page, 'situation'), /^n0 leads term 1 · Fault: leader-cut/);
+  assert.match(await textOf(page, 'situation'), /^n0 leads term 1 · Fault: partition/);
   await page.clock.runFor(8000);
   assert.match(await textOf(page, 'situation'), /n1 leads term 2/);
 });

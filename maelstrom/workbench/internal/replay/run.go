@@ -210,18 +210,24 @@ func (r *Run) facts() *figures.Facts {
 	for i, a := range r.cluster.Actions() {
 		if a.Do == virtual.Restart { // it takes no time, but the player must see the node go down
 			at, node := time.Duration(i+1)*virtual.Tick, []string{a.Node}
-			f.Phases = append(f.Phases,
-				faults.Phase{At: at - virtual.Tick/2, Kind: faults.Kill, Nodes: node, Down: node},
-				faults.Phase{At: at, Ends: true})
+			kill := killPhase(len(f.Phases), at-virtual.Tick/2, node)
+			f.Phases = append(f.Phases, kill, faults.Phase{At: at, Ends: true})
 		}
 	}
 	if calm := r.schedule.Calm; calm != nil && len(calm.Running) < len(f.Nodes) {
 		at, down := time.Duration(len(r.played))*virtual.Tick+virtual.Tick/2, calm.Down(f.Nodes)
-		f.Phases = append(f.Phases,
-			faults.Phase{At: at, Kind: faults.Kill, Nodes: down, Down: down})
+		f.Phases = append(f.Phases, killPhase(len(f.Phases), at, down))
 	}
 	f.Conclude()
 	return f
+}
+
+// killPhase returns a phase whose only fault is a kill of some nodes.
+func killPhase(id int, at time.Duration, nodes []string) faults.Phase {
+	return faults.Phase{
+		At: at, Kind: faults.Kill, Nodes: nodes, Down: nodes,
+		Active: []faults.Active{{ID: id, Name: faults.Kill, Nodes: nodes}},
+	}
 }
 
 // Store writes the run into a new directory under root, and completes its result. origin says

@@ -68,7 +68,7 @@ function drawNode(root, ring, playback, id) {
   const fault = phase.down?.includes(id) ? 'killed' : phase.paused?.includes(id) ? 'paused' : '';
   const role = state?.role ?? '';
   const group = addSVG(root, 'g', {
-    class: `node ${fault}`, 'data-node': id, 'data-role': fault === 'killed' ? '' : role,
+    class: `node ${fault}`, 'data-node': id, 'data-role': fault ? '' : role,
     transform: `translate(${x} ${y})`,
   });
   if (mark?.kind === 'anomaly' && mark.nodes?.includes(id)) {
@@ -77,7 +77,7 @@ function drawNode(root, ring, playback, id) {
   addSVG(group, 'circle', { r: radius, class: 'body' });
   if (small && !fault) drawTimer(group, radius, playback, id);
   const lines = [id];
-  if (fault) lines.push(fault);
+  if (fault) lines.push(phase.wiped?.includes(id) ? 'wiped' : fault);
   else if (small && role) lines.push(shorten(role, 13));
   if (small && state?.term !== undefined) lines.push(`term ${state.term}`);
   const size = radius * (small ? 0.31 : 0.54);

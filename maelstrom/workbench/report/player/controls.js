@@ -14,9 +14,15 @@ const speedMenu = /** @type {HTMLSelectElement} */ (part('speed'));
 const markMenu = /** @type {HTMLSelectElement} */ (part('marks'));
 const stopBox = /** @type {HTMLInputElement} */ (part('stop'));
 
+/** Takes the focus from a button, which Space would press again. */
+function focusPlayer() {
+  part('frame').focus({ preventScroll: true });
+}
+
 function toggleFullScreen() {
   if (document.fullscreenElement) document.exitFullscreen();
   else part('frame').requestFullscreen();
+  focusPlayer();
 }
 
 /**
@@ -104,7 +110,7 @@ function followAddress(playback) {
   if (time) playback.seek(Number(time[1]) * 1000);
   else if (mark) playback.showMark(mark);
   else if (location.hash !== '#player') return;
-  part('frame').focus({ preventScroll: true });
+  focusPlayer();
   part('frame').scrollIntoView();
 }
 
@@ -130,7 +136,11 @@ export function connectControls(playback, redraw) {
   part('timeline').setAttribute('aria-valuemin', String(run.from));
   part('timeline').setAttribute('aria-valuemax', String(run.to));
   listen(part('frame'), 'keydown', (event) => handleKey(playback, event));
-  listen(part('frame'), 'click', (event) => handleClick(playback, event));
+  listen(part('frame'), 'click', (event) => {
+    const byPointer = event.detail > 0;
+    if (byPointer && event.target.closest('button, input')) focusPlayer();
+    handleClick(playback, event);
+  });
   // The drawing is replaced in each frame, so a moving message would never get a whole click.
   listen(part('cluster'), 'pointerdown', (event) => {
     playback.selected = undefined;

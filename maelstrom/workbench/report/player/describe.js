@@ -107,8 +107,10 @@ export function messageTitle(message, request = '') {
 }
 
 /** @param {Message} message */
-export function describeFate({ id, sent, end, fate }) {
-  return `Sent at ${seconds(sent)}, ${fate} after ${(end - sent).toFixed(1)} ms; id ${id}`;
+export function describeFate({ id, sent, end, fate, fields: { loss } }) {
+  let outcome = `${fate} after ${(end - sent).toFixed(1)} ms`;
+  if (fate === 'lost') outcome = loss ? `not delivered: ${loss}` : 'not delivered';
+  return `Sent at ${seconds(sent)}, ${outcome}; id ${id}`;
 }
 
 /**
@@ -119,7 +121,7 @@ export function describeSituation({ run, leaders, time, phase }) {
   const scenario = run.scenarios.find(({ from, to }) => from <= time && time < to);
   const faults = [
     scenario && !run.lesson ? `Scenario ${scenario.name} controls the network` : '',
-    phase.text ? `Fault: ${phase.text}` : '',
+    phase.text ?? '',
   ].filter(Boolean);
   if (!scenario && !phase.text) faults.push('No fault');
   if (!run.isRaft) return faults.join(' · ');

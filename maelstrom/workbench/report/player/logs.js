@@ -3,6 +3,7 @@
 
 import { entryLabel } from './describe.js';
 import { addHTML, part } from './dom.js';
+import { isRunning } from './recording.js';
 
 /** @import {Playback} from './playback.js' */
 /** @import {Entry} from './raft.js' */
@@ -120,7 +121,8 @@ export function drawLogs(playback) {
     const { role, term, vote, last, commit, snapshot } = node.stateAt(time);
     const killed = playback.phase.down?.includes(node.id);
     const row = addHTML(table, 'tr', {
-      'data-node': node.id, 'data-role': killed ? '' : role, class: killed ? 'killed' : '',
+      'data-node': node.id, 'data-role': isRunning(playback.phase, node.id) ? role : '',
+      class: killed ? 'killed' : '',
     });
     addHTML(row, 'th', { scope: 'row' }, node.id);
     for (const [name, value] of Object.entries({ term: term ?? '?', vote: vote || '–', commit })) {

@@ -26,7 +26,7 @@ function addMessageButton(parent, message, body = '') {
   const text = [
     messageTitle(message, requestIn(body)),
     label.endsWith('?') ? '' : label,
-    message.fate === 'received' ? '' : `(${message.fate})`,
+    { dropped: '(dropped)', lost: '(not delivered)' }[message.fate],
   ].filter(Boolean).join(' ');
   const button = addHTML(parent, 'button', { type: 'button', 'data-message': message.id }, text);
   const fields = message.fields.rpc ? '' : describeBody(body);

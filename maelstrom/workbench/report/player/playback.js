@@ -3,7 +3,7 @@
 import { messagesOf, operationAt } from './focus.js';
 import { FollowerProgress } from './progress.js';
 import { inferHistories, termsOfEntries } from './raft.js';
-import { countUntil, during, latest, operationKey } from './recording.js';
+import { countUntil, during, isRunning, latest, operationKey } from './recording.js';
 import { ElectionTimers } from './timers.js';
 
 /** @import {Mark, Message, Operation, Recording} from './recording.js' */
@@ -76,7 +76,7 @@ export class Playback {
   get leaders() {
     return [...this.histories.values()].flatMap((node) => {
       const { role, term } = node.stateAt(this.time);
-      const leads = role === 'leader' && !this.phase.down?.includes(node.id);
+      const leads = role === 'leader' && isRunning(this.phase, node.id);
       return leads ? [{ id: node.id, term }] : [];
     });
   }

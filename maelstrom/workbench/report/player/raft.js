@@ -1,5 +1,6 @@
-// Infers each node's Raft state over time. A node's state changes only when the node itself sends
-// something, so the player shows what a node did, even if that breaks Raft's rules.
+// Infers each node's Raft state over time. Apart from kills and wipes, a node's state changes only
+// when the node itself sends something, so the player shows what a node did, even if that breaks
+// Raft's rules.
 
 import { latest } from './recording.js';
 
@@ -30,15 +31,16 @@ const MAX_UNANSWERED = 200;
 // How many entries before the commit index are executed. The effect of earlier ones is unknown.
 export const MAX_EXECUTED = 2000;
 
+/** The state of a node that has shown nothing yet. */
+const NO_STATE = { role: '', term: undefined, vote: '', last: 0, commit: 0, snapshot: 0 };
+
 /** The states and the log of one node over the whole run. */
 export class NodeHistory {
   /** @param {string} id */
   constructor(id) {
     this.id = id;
     /** @type {NodeState} the state that is being built */
-    this.state = {
-      at: -Infinity, role: '', term: undefined, vote: '', last: 0, commit: 0, snapshot: 0,
-    };
+    this.state = { at: -Infinity, ...NO_STATE };
     this.states = [{ ...this.state }];
     /** @type {Map<number, {at: number, entry: Entry | undefined}[]>} the versions of each index */
     this.slots = new Map();
@@ -200,6 +202,15 @@ export class NodeHistory {
     return answered;
   }
 
+  /** Forgets all that the node has shown so far, because its data directory has been emptied. */
+  wipe() {
+    for (const index of this.slots.keys()) {
+      if (this.entryAt(index)) this.setEntry(index, undefined);
+    }
+    Object.assign(this.state, NO_STATE);
+    this.offers = [];
+  }
+
   /** Appends the state that is being built to the history, if it has changed. */
   save() {
     const old = this.states[this.states.length - 1];
@@ -359,29 +370,58 @@ function observeDelivery(node, message, peer) {
 }
 
 /**
+ * A change of one node's state.
+ * @typedef {{at: number, id: string, observe: (node: NodeHistory) => void}} NodeEvent
+ */
+
+/**
+ * Returns the effects of kills and wipes. A role does not outlast its process.
+ * @param {Recording} run
+ * @returns {NodeEvent[]}
+ */
+function killEvents({ phases }) {
+  return phases.flatMap(({ at, down = [], wiped = [] }) => down.map((id) => ({
+    at,
+    id,
+    observe(node) {
+      node.state.role = '';
+      if (wiped.includes(id)) node.wipe();
+    },
+  })));
+}
+
+/**
  * Returns the history of each node.
  * @param {Recording} run
  */
 export function inferHistories(run) {
   const histories = new Map(run.nodes.map((id) => [id, new NodeHistory(id)]));
+  /** @type {NodeEvent[]} */
   const events = [];
   for (const message of run.all) {
     const { rpc } = message.fields;
     if (rpc && message.from === originOf(message)) {
-      events.push({ at: message.sent, message, isSend: true });
+      events.push({
+        at: message.sent,
+        id: message.from,
+        observe: (node) => observeSend(node, message.fields, histories.get(targetOf(message))),
+      });
     }
     const delivered = message.fate === 'received' && message.to === targetOf(message);
     const isFromLeader = rpc === 'AppendEntries' || rpc === 'InstallSnapshot';
     if (delivered && (isFromLeader || message.type === 'init')) {
-      events.push({ at: message.end, message, isSend: false });
+      events.push({
+        at: message.end,
+        id: message.to,
+        observe: (node) => observeDelivery(node, message, histories.get(originOf(message))),
+      });
     }
   }
-  for (const { at, message, isSend } of events.sort((a, b) => a.at - b.at)) {
-    const node = histories.get(isSend ? message.from : message.to);
+  for (const { at, id, observe } of events.concat(killEvents(run)).sort((a, b) => a.at - b.at)) {
+    const node = histories.get(id);
     if (!node) continue;
     node.state.at = at;
-    if (isSend) observeSend(node, message.fields, histories.get(targetOf(message)));
-    else observeDelivery(node, message, histories.get(originOf(message)));
+    observe(node);
     node.save();
   }
   return histories;

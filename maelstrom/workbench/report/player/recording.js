@@ -32,6 +32,7 @@
  * @property {string} [votedFor]
  * @property {number} [commitIndex]
  * @property {number} [snapshotIndex] the last index of the node's snapshot, in a status reply
+ * @property {string} [loss] why any kind of message was lost, if the journal says so
  */
 
 /**
@@ -68,6 +69,7 @@
  * @property {string} [text] the active faults; undefined if there are none
  * @property {string[]} [down]
  * @property {string[]} [paused]
+ * @property {string[]} [wiped] those of down that a wipe has hit
  * @property {number[]} [groups] each node's side of a partition
  * @property {[number, number][]} [cuts] sender and receiver of each cut link, in small clusters
  * @property {[number, number][]} [degraded] those of each link that is slow or lossy
@@ -111,8 +113,8 @@
  * @property {string[]} nodes
  * @property {{at: number[] | null, took: number[], node: number[], end: number[],
  *   text: string[]}} points
- * @property {{messages: [number, number, string, string, string, number, string, number][]}[]
- *   | null} windows
+ * @property {{messages: [number, number, string, string, string, number, string, number,
+ *   string][]}[] | null} windows
  */
 
 /** @typedef {ReturnType<typeof readRecording>} Recording */
@@ -222,6 +224,13 @@ export function countUntil(items, time) {
 export function latest(items, time) {
   return items[countUntil(items, time) - 1];
 }
+
+/**
+ * Reports whether a node is neither killed nor paused.
+ * @param {Phase} phase
+ * @param {string} id
+ */
+export const isRunning = ({ down, paused }, id) => !down?.includes(id) && !paused?.includes(id);
 
 /**
  * Returns the items that overlap an interval.

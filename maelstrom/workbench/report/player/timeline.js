@@ -2,9 +2,10 @@
 
 import { seconds } from './describe.js';
 import { addSVG, part, refill } from './dom.js';
+import { isRunning } from './recording.js';
 
 /** @import {Playback} from './playback.js' */
-/** @import {Mark} from './recording.js' */
+/** @import {Mark, Phase} from './recording.js' */
 
 const MARGIN = 14;
 // The vertical positions of the rows, in pixels.
@@ -38,6 +39,24 @@ export function timeAtPointer({ run: { from, to } }, clientX) {
 }
 
 /**
+ * Returns the parts of a period in which a node was running.
+ * @param {Phase[]} phases
+ * @param {string} id
+ * @param {number} from
+ * @param {number} to
+ */
+function runningParts(phases, id, from, to) {
+  const parts = [];
+  let start = from;
+  for (const [i, phase] of phases.entries()) {
+    if (isRunning(phase, id) || phase.at >= to) continue;
+    if (phase.at > start) parts.push({ from: start, to: phase.at });
+    start = Math.max(start, phases[i + 1]?.at ?? to);
+  }
+  return start < to ? [...parts, { from: start, to }] : parts;
+}
+
+/**
  * Returns the periods in which a node was running and acted as the leader.
  * @param {Playback} playback
  */
@@ -48,9 +67,8 @@ function leaderships({ run, histories }) {
       state.role !== node.states[i - 1]?.role || state.term !== node.states[i - 1]?.term));
     for (const [i, { at, role, term }] of changes.entries()) {
       if (role !== 'leader') continue;
-      const killed = run.phases.find((phase) => phase.at > at && phase.down?.includes(node.id));
-      const to = Math.min(changes[i + 1]?.at ?? run.to, killed?.at ?? run.to);
-      periods.push({ from: at, to, id: node.id, term });
+      const parts = runningParts(run.phases, node.id, at, changes[i + 1]?.at ?? run.to);
+      periods.push(...parts.map((period) => ({ ...period, id: node.id, term })));
     }
   }
   return periods.sort((a, b) => a.from - b.from);
