@@ -41,8 +41,7 @@ func TestOutputLeadsWithTheCause(t *testing.T) {
 	r.Raft = &Raft{Findings: []RaftFinding{
 		{Rule: "one-leader-per-term"}, {Rule: "postponed"}, {Rule: "one-vote-per-term"},
 	}}
-	check("lost") // without --raft, the findings are warnings
-	r.Raft.Counts = true
+	check("lost") // no cause is about a rule of Raft
 	fail("one-leader-per-term (1)", "one-vote-per-term (1)")
 	check("one-vote-per-term")
 	r.Violations = append(r.Violations, &protocol.Violation{Node: "n1"})

@@ -7,7 +7,8 @@ import (
 
 // Raft is the result of checking the messages between nodes against the rules of Raft.
 type Raft struct {
-	// Counts reports that the findings are part of the verdict (--raft), and not only warnings.
+	// Counts reports that the test demands a Raft (--raft). The findings then count for the
+	// official verdict too, and not only for the strict one.
 	Counts bool `json:"counts"`
 	// Messages is the number of Raft messages that were recognized.
 	Messages int `json:"messages"`
@@ -41,6 +42,16 @@ func (r *Raft) CausesFirst() []RaftFinding {
 	})
 }
 
+// Warning returns why the findings of a rule are only warnings, or "".
+func (r *Raft) Warning(rule string) string {
+	for _, f := range r.Findings {
+		if f.Rule == rule {
+			return f.Warning
+		}
+	}
+	return ""
+}
+
 // OfficialLabel says whose rules give the official verdict. r may be nil.
 func (r *Raft) OfficialLabel() string {
 	if r != nil && r.Counts {
@@ -70,6 +81,9 @@ type RaftFinding struct {
 	Section string `json:"section"`
 	// Text says what happened.
 	Text string `json:"text"`
+	// Warning says why the finding may not show a bug, and so does not make a test invalid. Either
+	// all findings of a rule have one, or none.
+	Warning string `json:"warning,omitempty"`
 	// At is when the message that completed the proof was sent, since the start of the load.
 	At time.Duration `json:"at_ns"`
 	// Nodes lists the nodes involved, starting with the one that broke the rule.
@@ -81,6 +95,14 @@ type RaftFinding struct {
 	// Circumstance is the bench's code for what the messages show about the cause, or 0. It is not
 	// stored, and its values may change.
 	Circumstance int `json:"-"`
+}
+
+// fullText says what happened, and why that is only a warning if it is.
+func (f RaftFinding) fullText() string {
+	if f.Warning == "" {
+		return f.Text
+	}
+	return f.Text + " This is only a warning, because " + f.Warning + "."
 }
 
 // title names the rule and its section.

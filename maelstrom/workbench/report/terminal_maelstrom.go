@@ -6,6 +6,7 @@ import (
 
 	"maelraft/maelstrom/internal/base/printable"
 	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/internal/subject"
 )
 
 // strictWarning starts each finding that does not count toward Maelstrom's verdict.
@@ -59,7 +60,8 @@ func reportStrict(b *strings.Builder, r Result) {
 		}
 	}
 	for _, c := range r.causes() {
-		if c.Official == checker.Valid && c.Anomaly == "" {
+		isListed := c.Anomaly != "" || c.about().Kind == subject.Raft
+		if c.Official == checker.Valid && !isListed {
 			printable.Fprintf(b, strictWarning+"%s\n", c.Text)
 		}
 	}
@@ -70,7 +72,7 @@ func reportStrict(b *strings.Builder, r Result) {
 		isBroken := func(f RaftFinding) bool { return f.Rule == rule.Name }
 		if i := slices.IndexFunc(r.Raft.Findings, isBroken); i >= 0 {
 			printable.Fprintf(b, strictWarning+"Raft's rule %s (%s) is broken: %s\n",
-				rule.Name, rule.Section, r.Raft.Findings[i].Text)
+				rule.Name, rule.Section, r.Raft.Findings[i].fullText())
 		}
 	}
 }

@@ -25,9 +25,6 @@ func WriteRaft(b *strings.Builder, r *Raft) {
 	checked, broken := r.tally()
 	printable.Fprintf(b, "Raft: %d of %d rules checked in %s; %d broken\n",
 		checked, len(r.Rules), printable.Count(r.Messages, "message", "messages"), broken)
-	if broken > 0 && !r.Counts {
-		printable.Fprintf(b, "  These are warnings. With --raft they make the test invalid.\n")
-	}
 	if broken > 1 {
 		printable.Fprintf(b, "  Start with the first: the others may be consequences of it.\n")
 	}
@@ -39,7 +36,7 @@ func WriteRaft(b *strings.Builder, r *Raft) {
 		}
 		listed[f.Rule] = true
 		printable.Fprintf(b, "    %s (%s): %s\n", f.Rule, f.Section, r.Rules[at].Statement)
-		printable.Fprintf(b, "      %s\n", f.Text)
+		printable.Fprintf(b, "      %s\n", f.fullText())
 		for i, line := range f.Proof {
 			printable.Fprintf(b, "        message %d  %s\n", f.Messages[i], line)
 		}

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -9,6 +10,7 @@ import (
 	"maelraft/maelstrom/internal/base/printable"
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/figures"
+	"maelraft/maelstrom/workbench/internal/subject"
 )
 
 // summarize prints the few lines that a terminal gets in place of the details. It leaves out the
@@ -23,7 +25,7 @@ func (p *Printer) summarize(r Result, a Answer) {
 		lines = []string{operationsLine(r.Figures), "  " + outcomes}
 		measurements = []string{latencyLine(r.Figures), messagesLine(r.Figures)}
 	}
-	last := slices.Concat(scenarioLines(r.Scenarios), []string{basisLine(r)}, raftWarning(r.Raft))
+	last := slices.Concat(scenarioLines(r.Scenarios), []string{basisLine(r)}, raftWarning(r))
 	for _, line := range measurements {
 		all := strings.Join(slices.Concat([]string{""}, lines, []string{line}, last), "\n")
 		if line != "" && (r.Verdict != checker.Valid || p.fits(all, a.height(p.screen()))) {
@@ -90,18 +92,26 @@ func basisLine(r Result) string {
 	if r.MaxOutage > 0 && r.Figures.LongestOutage.Length >= r.MaxOutage {
 		text += ", an outage beyond the limit"
 	}
-	if r.Raft != nil && r.Raft.Counts {
+	if r.Raft != nil && (r.Raft.Counts || r.failsByRaft()) {
 		checked, broken := r.Raft.tally()
 		text += fmt.Sprintf(", %d of %d Raft rules broken", broken, checked)
 	}
 	return text
 }
 
-// raftWarning names the first broken rule of Raft, if the rules do not count for the verdict.
-func raftWarning(r *Raft) []string {
-	if r == nil || r.Counts || len(r.Findings) == 0 {
+// failsByRaft reports whether a broken rule of Raft makes the test invalid.
+func (r Result) failsByRaft() bool {
+	return slices.ContainsFunc(r.causes(), func(c Cause) bool {
+		return c.about().Kind == subject.Raft && c.Verdict(r.Quirks) == checker.Invalid
+	})
+}
+
+// raftWarning names the first broken rule of Raft, if none counts for the verdict.
+func raftWarning(r Result) []string {
+	if r.Raft == nil || r.Raft.Counts || len(r.Raft.Findings) == 0 || r.failsByRaft() {
 		return nil
 	}
-	return []string{printable.Sprintf("WARN Raft's rule %s is broken. With --raft, that makes the "+
-		"test invalid.", r.CausesFirst()[0].title())}
+	f := r.Raft.CausesFirst()[0]
+	why := cmp.Or(f.Warning, "Maelstrom does not check it")
+	return []string{printable.Sprintf("WARN Raft's rule %s is broken, but %s.", f.title(), why)}
 }

@@ -5,6 +5,7 @@ import (
 
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/faults"
+	"maelraft/maelstrom/workbench/internal/course"
 	"maelraft/maelstrom/workbench/internal/raftcheck"
 	"maelraft/maelstrom/workbench/internal/raftmsg"
 	"maelraft/maelstrom/workbench/internal/subject"
@@ -29,6 +30,7 @@ func (e *Evidence) checkRaft() (*raftcheck.Result, error) {
 	found, err := raftcheck.CheckDir(e.Dir, raftcheck.Cluster{
 		Nodes: nodes.Names, ChangesMembers: e.Test.Faults.Has(faults.Members),
 		Names: raftmsg.ValidNames(nodes.RaftNames), Wipe: raftcheck.FirstWipe(e.History),
+		Premise: e.raftPremise(), HasDirectories: nodes.HasDirectories,
 	})
 	switch {
 	case counts && err != nil:
@@ -40,43 +42,78 @@ func (e *Evidence) checkRaft() (*raftcheck.Result, error) {
 	return &found, nil
 }
 
-// brokenRaft applies the rules of Raft, if --raft makes them count.
+// raftPremise returns what the test says about the protocol of its nodes.
+func (e *Evidence) raftPremise() raftcheck.Premise {
+	switch {
+	case course.Find(e.Test.Caller.Challenge) != nil:
+		return raftcheck.PaperRaft
+	case e.Test.Rules.Raft || len(e.Test.Load.Scenarios) > 0:
+		return raftcheck.SomeRaft
+	}
+	return raftcheck.AnyProgram
+}
+
+// brokenRaft applies the rules of Raft, if the messages were checked.
 func brokenRaft(e *Evidence) []cause {
 	if e.raftErr != nil {
 		text := "Raft's rules were not checked: " + e.raftErr.Error()
 		return []cause{forBoth(raftUnchecked, checker.Unknown, text)}
 	}
-	if e.raft == nil || !e.raft.Counts {
+	if e.raft == nil {
 		return nil
 	}
 	return raftCauses(*e.raft, e.Test.Caller.Postponed)
 }
 
-// raftCauses makes a run invalid if it breaks a rule of Raft or is no Raft at all, and unknown if
-// its messages lack what a rule needs. An early stage of the course postpones some rules: they do
-// not count, and the stage itself demands that its own rules were checked.
+// raftCauses makes a run invalid if it certainly breaks a rule of Raft. Maelstrom has no such
+// rules, so they count for its verdict only with --raft. An early stage of the course postpones
+// some rules: they do not count, and the stage itself demands that its own rules were checked.
 func raftCauses(found raftcheck.Result, postponed []string) (all []cause) {
-	if found.Messages == 0 && found.Note == "" {
-		return []cause{forBoth(raftUnchecked, checker.Invalid, "--raft: "+found.Inconclusive[0])}
+	newCause := forStrict
+	if found.Counts {
+		newCause = forBoth
 	}
+	for _, rule := range causesFirst(found) {
+		isProven := rule.Violations > 0 && found.Warning(rule.Name) == ""
+		if isProven && !slices.Contains(postponed, rule.Name) {
+			about := subject.Subject{Kind: subject.Raft, Name: rule.Name, Count: rule.Violations}
+			text := anomalyReason(rule.Name, rule.Violations)
+			all = append(all, newCause(about, checker.Invalid, text))
+		}
+	}
+	if len(all) > 0 || !found.Counts {
+		return all
+	}
+	return uncheckedRaft(found, postponed)
+}
+
+// causesFirst returns the rules in the order of their findings.
+func causesFirst(found raftcheck.Result) []report.RaftRule {
 	findings := found.CausesFirst()
 	position := func(rule report.RaftRule) int {
 		breaksIt := func(f report.RaftFinding) bool { return f.Rule == rule.Name }
 		return slices.IndexFunc(findings, breaksIt)
 	}
 	byPosition := func(a, b report.RaftRule) int { return position(a) - position(b) }
-	for _, rule := range slices.SortedStableFunc(slices.Values(found.Rules), byPosition) {
-		if rule.Violations > 0 && !slices.Contains(postponed, rule.Name) {
-			about := subject.Subject{Kind: subject.Raft, Name: rule.Name, Count: rule.Violations}
-			text := anomalyReason(rule.Name, rule.Violations)
-			all = append(all, forBoth(about, checker.Invalid, text))
-		}
+	return slices.SortedStableFunc(slices.Values(found.Rules), byPosition)
+}
+
+// uncheckedRaft is what --raft adds: a run is invalid if it is no Raft at all, and unknown if its
+// messages do not decide a rule.
+func uncheckedRaft(found raftcheck.Result, postponed []string) (all []cause) {
+	if found.Messages == 0 && found.Note == "" {
+		return []cause{forBoth(raftUnchecked, checker.Invalid, "--raft: "+found.Inconclusive[0])}
 	}
-	if len(found.Findings) == 0 && len(postponed) == 0 {
-		for _, why := range found.Inconclusive {
-			text := "--raft could not check everything: " + why
-			all = append(all, forBoth(raftUnchecked, checker.Unknown, text))
-		}
+	if len(postponed) > 0 {
+		return nil
+	}
+	reasons := found.Inconclusive
+	if warnings := found.CausesFirst(); len(warnings) > 0 {
+		reasons = []string{warnings[0].Rule + " is broken, but " + warnings[0].Warning}
+	}
+	for _, why := range reasons {
+		text := "--raft could not check everything: " + why
+		all = append(all, forBoth(raftUnchecked, checker.Unknown, text))
 	}
 	return all
 }

@@ -1,6 +1,7 @@
 package judge
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -10,6 +11,7 @@ import (
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/internal/course"
 	"maelraft/maelstrom/workbench/internal/raftcheck"
+	"maelraft/maelstrom/workbench/internal/scenario"
 	"maelraft/maelstrom/workbench/network"
 	"maelraft/maelstrom/workbench/report"
 )
@@ -30,25 +32,46 @@ func withJournal(t *testing.T, journal string) *Evidence {
 	return e
 }
 
-func TestRaftFindingsCountOnlyWithTheFlag(t *testing.T) {
+// twoVotes is a journal in which n2 votes twice, and restart one line that may go between.
+const (
+	twoVotes = `{"id":1,"src":"n2","dest":"n0","sent_ns":1,"body":` + vote + `}
+%s{"id":4,"src":"n2","dest":"n1","sent_ns":4,"body":` + vote + `}
+{"note":"all messages"}
+`
+	vote    = `{"type":"request_vote_res","term":1,"vote_granted":true}`
+	restart = `{"id":2,"src":"c0","dest":"n2","sent_ns":2,"body":{"type":"init"}}` + "\n"
+)
+
+func TestOnlyProvenViolationsOfRaftCount(t *testing.T) {
 	_, oneLeader, _ := strings.Cut(twoLeaders, "\n")
-	for _, c := range []struct {
-		journal  string
-		raft     bool
-		findings int
-		want     checker.Verdict
-	}{
-		{twoLeaders, false, 1, checker.Valid},
-		{twoLeaders, true, 1, checker.Invalid},
-		{oneLeader, true, 0, checker.Unknown}, // most rules cannot be checked
-	} {
-		e := withJournal(t, c.journal)
-		e.Test.Rules.Raft = c.raft
+	doubleVote, lostVote := fmt.Sprintf(twoVotes, ""), fmt.Sprintf(twoVotes, restart)
+	plain := func(*Evidence) {}
+	flag := func(e *Evidence) { e.Test.Rules.Raft = true }
+	stored := func(e *Evidence) { e.Test.Nodes.HasDirectories = true }
+	staged := func(e *Evidence) { e.Test.Load.Scenarios = []scenario.Scenario{{}} }
+	graded := func(e *Evidence) { e.Test.Rules.Raft, e.Test.Caller.Challenge = true, "raft-safety" }
+	of := func(journal string, edit edit) *Evidence {
+		e := withJournal(t, journal)
 		e.Facts.Net.ServersByType = map[string]int{"append_entries": 2}
-		r := judged(e)
-		wrongVerdict := r.Strict != c.want || r.Official != c.want
-		if len(r.Raft.Findings) != c.findings || r.Raft.Counts != c.raft || wrongVerdict {
-			t.Errorf("%+v: got %+v", c, r)
+		edit(e)
+		return e
+	}
+	checkRule(t, brokenRaft, map[string]ruleCase{
+		"two votes":              {of(doubleVote, plain), "one-vote-per-term valid/invalid"},
+		"with --raft":            {of(doubleVote, flag), "one-vote-per-term invalid/invalid"},
+		"no election":            {of(twoLeaders, plain), ""},
+		"none in a scenario":     {of(twoLeaders, staged), "one-leader-per-term valid/invalid"},
+		"too few messages":       {of(oneLeader, plain), ""},
+		"a lost vote":            {of(lostVote, stored), "one-vote-per-term valid/invalid"},
+		"nowhere to keep it":     {of(lostVote, plain), ""},
+		"nowhere, with --raft":   {of(lostVote, flag), "raft unknown/unknown"},
+		"nowhere, in the course": {of(lostVote, graded), "one-vote-per-term invalid/invalid"},
+	})
+	for journal, want := range map[string]string{
+		oneLeader: "no reply to RequestVote", lostVote: "one-vote-per-term is broken, but a node",
+	} {
+		if r := judged(of(journal, flag)); !strings.Contains(strings.Join(r.Reasons, " "), want) {
+			t.Errorf("got %q, want %q", r.Reasons, want)
 		}
 	}
 }
@@ -91,7 +114,7 @@ func TestPostponedRuleLeavesVerdictValid(t *testing.T) {
 
 func TestJournalThatLacksMessagesProvesNoMissingRaft(t *testing.T) {
 	found := raftcheck.Result{Inconclusive: []string{"the journal is cut"}}
-	found.Note = "it is cut"
+	found.Note, found.Counts = "it is cut", true
 	if got := describe(reported(raftCauses(found, nil))); got != "raft unknown/unknown" {
 		t.Errorf("got %q", got)
 	}

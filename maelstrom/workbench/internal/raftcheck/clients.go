@@ -138,7 +138,9 @@ func (c *checker) checkApplied(request, reply *message) {
 	reply.Term = by.Term // so that the violation counts once for each leader
 	if p == uncommitted {
 		why, how := c.whyUncommitted(p)
-		c.violated(stateMachineSafety, how, by.From, []*message{reply, request, by},
+		d := c.doubtOfReply(reply, p)
+		c.ownCommits = cmp.Or(c.ownCommits, d)
+		c.violatedUnless(d, stateMachineSafety, how, by.From, []*message{reply, request, by},
 			"A client's %s was answered with %s before its %v was committed: %s",
 			request.operation, reply.Type, p, why)
 		return

@@ -1,6 +1,7 @@
 package raftcheck
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -146,7 +147,9 @@ func (c *checker) checkCommit(n *node, r *reign, m *message) {
 				" A reply of term %d had reached it, which must not count in term %d.",
 				old.by.agreedTerm(), r.term)
 		}
-		c.violated(commitByMajority, c.howCommitted(r, index), n.name, proof,
+		isInherited := index == r.first.LeaderCommit.N
+		c.violatedUnless(c.ownCommits.when(isInherited),
+			commitByMajority, c.howCommitted(r, index), n.name, proof,
 			"%s, the leader of term %d, sent leaderCommit %d when it knew of that entry on "+
 				"only %d of %d nodes (%s). A majority is %d. No earlier leader had told it that "+
 				"the entry is committed.%s",
@@ -155,7 +158,9 @@ func (c *checker) checkCommit(n *node, r *reign, m *message) {
 		return
 	}
 	term, _ := c.tree.termAt(r.tip, c.onMajority(r))
-	c.violated(commitInCurrentTerm, OldEntryCommitted, n.name, proof,
+	d := doubtEverywhere.when(c.isOnAllNodes(r, index))
+	c.ownCommits = cmp.Or(c.ownCommits, d)
+	c.violatedUnless(d, commitInCurrentTerm, OldEntryCommitted, n.name, proof,
 		"%s, the leader of term %d, sent leaderCommit %d because a majority had that entry. "+
 			"But the last entry on a majority was of term %d, and until one of term %d is, a "+
 			"later leader can replace it.",

@@ -161,7 +161,9 @@ func (c *checker) checkVotes(n *node, r *reign) {
 	for _, name := range slices.Sorted(maps.Keys(votes)) {
 		proof, names = append(proof, votes[name]), append(names, name+"'s")
 	}
-	c.violated(electedByMajority, c.howElected(n, r), n.name, proof,
+	_, hasVoted := n.votes[r.term]
+	c.violatedUnless(doubtAppointed.when(len(c.inOrder) == 1 && !hasVoted),
+		electedByMajority, c.howElected(n, r), n.name, proof,
 		"%s acted as the leader of term %d with %d of %d votes in that term (%s). A majority "+
 			"is %d.",
 		n.name, r.term, len(names), c.voters, strings.Join(names, ", "), c.majority())

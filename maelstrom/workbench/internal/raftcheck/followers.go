@@ -146,7 +146,8 @@ func (c *checker) rejected(n *node, prev position, reply *message) {
 	}
 	loss := n.snapshotLoss(held, prev.index)
 	how := loss.or(n.howRejected(held, prev.index, reply.Term))
-	c.violated(acknowledgedEntriesStay, how, n.name,
+	isExplained := n.restartedSince(held.by) || n.shortened(held) != nil || loss.snapshot != nil
+	c.violatedUnless(doubtRefusal.when(!isExplained), acknowledgedEntriesStay, how, n.name,
 		[]*message{reply, reply.asked(), held.by, held.by.asked(), n.shortened(held), loss.snapshot},
 		"%s had its log up to %v, but later rejected AppendEntries with prevLogIndex %d and "+
 			"prevLogTerm %d, as if that entry was gone. No leader had sent it a conflicting "+

@@ -26,6 +26,8 @@ type message struct {
 	offset      int64         // by how much the node's number exceeded the one in counted
 	answers     *message      // the AppendEntries that a reply probably answers
 
+	extras map[string]string // of a RequestVote; see raftmsg.Names.Extras
+
 	// These are set when the replay sends the message.
 	sentAt  int
 	request *request // the one that a reply answers, if that is certain
@@ -185,10 +187,18 @@ func (j *journal) decode(l network.JournalRecord) *message {
 		j.mentionsSnapshots = !j.reader.IsUnrelated([]byte(l.Body))
 	}
 	j.suspectEntries(&decoded)
+	j.readExtras(m, l.Body)
 	if !ok || !j.isNode(decoded.From) || !j.isNode(decoded.To) || decoded.From == decoded.To {
 		return nil
 	}
 	return m
+}
+
+// readExtras sets the extras of a RequestVote.
+func (j *journal) readExtras(m *message, body string) {
+	if m.Kind == raftmsg.RequestVote {
+		m.extras = j.reader.Names.Extras(body, j.nodes)
+	}
 }
 
 // isComplete reports whether m is a Raft message with all the fields of its kind.

@@ -65,12 +65,18 @@ func (j *journal) nonVoters() []string {
 	return others
 }
 
-// suspectMembers adds the run's suspicion to the findings that rest on a majority, and returns it.
-func (c *checker) suspectMembers(j *journal) Suspicion {
+// suspectMembers returns the suspicion of the whole run.
+func (j *journal) suspectMembers() Suspicion {
 	s := j.suspicion
 	if others := j.nonVoters(); len(others) > 0 && !s.IsStrong {
 		s.Sign = "no candidate has asked " + strings.Join(others, ", ") + " for a vote"
 	}
+	return s
+}
+
+// addCaveats adds the run's suspicion to the findings that rest on a majority.
+func (c *checker) addCaveats() {
+	s := c.members
 	for _, r := range rules {
 		for i, f := range c.findings {
 			if f.Rule == r.name && r.needs&needFixedMembers != 0 && s.Sign != "" {
@@ -78,5 +84,4 @@ func (c *checker) suspectMembers(j *journal) Suspicion {
 			}
 		}
 	}
-	return s
 }

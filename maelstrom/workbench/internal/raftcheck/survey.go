@@ -65,6 +65,12 @@ type survey struct {
 	examples map[need]string
 	// unreadable is the example of the most basic need.
 	unreadable string
+
+	// These decide which findings are in doubt.
+	premise        Premise
+	hasDirectories bool
+	members        Suspicion
+	mixedVotes     doubt
 }
 
 func takeSurvey(j *journal, cluster Cluster) survey {
@@ -72,6 +78,8 @@ func takeSurvey(j *journal, cluster Cluster) survey {
 		met:           needFixedMembers | needWholeJournal | needEntryTerms | needPlainCommands,
 		voters:        len(cluster.Nodes),
 		sharesCommits: j.mentionsCommits, hidesSnapshots: j.mentionsSnapshots,
+		premise: cluster.Premise, hasDirectories: cluster.HasDirectories,
+		members: j.suspectMembers(), mixedVotes: j.mixedVotes(),
 	}
 	var spoiled need
 	electorate := map[string]bool{}

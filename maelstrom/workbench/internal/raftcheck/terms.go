@@ -11,19 +11,38 @@ func (c *checker) checkTerm(n *node, m *message) {
 	if m.Kind.IsPreVote() || m.Kind == raftmsg.Other {
 		return // the term need not be the sender's
 	}
-	before := sort.Search(len(n.terms), func(i int) bool { return n.terms[i].sentAt >= m.since })
-	if before > 0 {
-		c.compareTerms(n, n.terms[before-1], m)
+	if earlier := lastBefore(n.terms, m); earlier != nil {
+		c.compareTerms(n, earlier, m)
 	}
-	if len(n.terms) == 0 || m.Term > n.terms[len(n.terms)-1].Term {
-		n.terms = append(n.terms, m)
+	n.terms = appendIfHigher(n.terms, m)
+	if m.Granted || m.Success || m.Kind.IsFromLeader() {
+		n.promises = appendIfHigher(n.promises, m)
 	}
+}
+
+// lastBefore returns the last of a node's messages whose state precedes that of m, or nil.
+func lastBefore(sent []*message, m *message) *message {
+	before := sort.Search(len(sent), func(i int) bool { return sent[i].sentAt >= m.since })
+	if before == 0 {
+		return nil
+	}
+	return sent[before-1]
+}
+
+// appendIfHigher appends a message that has a higher term than the others.
+func appendIfHigher(sent []*message, m *message) []*message {
+	if len(sent) > 0 && m.Term <= sent[len(sent)-1].Term {
+		return sent
+	}
+	return append(sent, m)
 }
 
 func (c *checker) compareTerms(n *node, earlier, m *message) {
 	proof := []*message{m, earlier, m.asked()}
 	if m.Term < earlier.Term {
-		c.violated(termsNeverFall, n.howTermFell(earlier, m), n.name, proof,
+		d := n.doubtOfFall(earlier, m)
+		n.tookBackCampaign = n.tookBackCampaign || d == doubtCampaign
+		c.violatedUnless(d, termsNeverFall, n.howTermFell(earlier, m), n.name, proof,
 			"%s was in term %d, and later in term %d.%s",
 			n.name, earlier.Term, m.Term, n.describeRestart(earlier))
 	} else if (m.Granted || m.Success) && m.agreedTerm() < earlier.Term {

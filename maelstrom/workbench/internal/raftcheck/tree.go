@@ -98,10 +98,12 @@ func (c *checker) addEntries(m *message) {
 			c.tree.mention(p)
 			c.clients.propose(p, e.Command)
 		case old.id != e.ID && old.id != 0 && e.ID != 0:
-			c.violated(logMatching, Undecided, m.From, []*message{m, old.by},
+			other := old.by.Entries[p.index-old.by.PrevLogIndex.N-1].Command
+			isAlike := c.met&needOperations != 0 && operationOf(other) == operationOf(e.Command)
+			c.violatedUnless(doubtDetails.when(isAlike),
+				logMatching, Undecided, m.From, []*message{m, old.by},
 				"Two different commands were sent as %v: %.120s by %s, and %.120s by %s.",
-				p, old.by.Entries[p.index-old.by.PrevLogIndex.N-1].Command, old.by.From,
-				e.Command, m.From)
+				p, other, old.by.From, e.Command, m.From)
 		case old.prevTerm != prevTerm && max(old.prevTerm, prevTerm) > 0:
 			c.violated(logMatching, howMisplaced(p, prevTerm), m.From, []*message{m, old.by},
 				"In %s's log, %v follows an entry of term %d, but in %s's log one of term %d.",

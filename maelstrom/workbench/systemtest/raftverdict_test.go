@@ -1,0 +1,50 @@
+package systemtest
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"maelraft/internal/short"
+	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/internal/subject"
+	"maelraft/maelstrom/workbench/report"
+)
+
+func isAboutRaft(c report.Cause) bool { return c.Subject.Kind == subject.Raft }
+
+func TestDoubleVoteIsInvalidWithoutAFlag(t *testing.T) {
+	for quirks, want := range map[bool]checker.Verdict{false: checker.Invalid, true: checker.Valid} {
+		o := scenarioOptions(t, "restart-after-vote", 1)
+		o.Raft, o.MaelstromQuirks = false, quirks
+		r, text := mustRun(t, "", o, using(launchPlainRaft("vote-not-saved", plainTimeout, 1)))
+		if r.Verdict != want || r.Official != checker.Valid || r.Strict != checker.Invalid ||
+			!strings.Contains(text, "one-vote-per-term (§5.2)") {
+			t.Errorf("quirks: %v: %s", quirks, text)
+		}
+	}
+}
+
+// Without a directory, a restart loses the node's state, and its messages show that.
+func TestCorrectRaftsBreakNoRuleUnderFaults(t *testing.T) {
+	for i, option := range append([]string{""}, plainOptions...) {
+		for _, dataFlag := range []string{"--data-dir", ""} {
+			forScenarioSeeds(t, fmt.Sprint(option, dataFlag), func(t *testing.T, seed uint64) {
+				if i > 0 {
+					short.Skip(t, "each row runs a cluster for many virtual seconds")
+				}
+				o := toyOptions(t, 6)
+				o.Nemesis, o.NemesisInterval = "partition,kill,pause", 0.5
+				o.DataFlag, o.Seed, o.Rate = dataFlag, 100*seed+uint64(i), 20
+				o.NodeCount = 3 + int(o.Seed+seed)%3
+				r, text := mustRun(t, "", o, using(launchPlainRaft(option, plainTimeout, seed)))
+				hasWarnings := strings.Contains(text, "only a warning, because a node may have")
+				if slices.ContainsFunc(r.Causes, isAboutRaft) ||
+					hasWarnings != (len(r.Raft.Findings) > 0) {
+					t.Error(text)
+				}
+			})
+		}
+	}
+}
