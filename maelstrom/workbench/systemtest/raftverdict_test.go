@@ -1,7 +1,8 @@
 package systemtest
 
 import (
-	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -26,25 +27,33 @@ func TestDoubleVoteIsInvalidWithoutAFlag(t *testing.T) {
 	}
 }
 
-// Without a directory, a restart loses the node's state, and its messages show that.
 func TestCorrectRaftsBreakNoRuleUnderFaults(t *testing.T) {
-	for i, option := range append([]string{""}, plainOptions...) {
-		for _, dataFlag := range []string{"--data-dir", ""} {
-			forScenarioSeeds(t, fmt.Sprint(option, dataFlag), func(t *testing.T, seed uint64) {
-				if i > 0 {
-					short.Skip(t, "each row runs a cluster for many virtual seconds")
-				}
-				o := toyOptions(t, 6)
-				o.Nemesis, o.NemesisInterval = "partition,kill,pause", 0.5
-				o.DataFlag, o.Seed, o.Rate = dataFlag, 100*seed+uint64(i), 20
-				o.NodeCount = 3 + int(o.Seed+seed)%3
-				r, text := mustRun(t, "", o, using(launchPlainRaft(option, plainTimeout, seed)))
-				hasWarnings := strings.Contains(text, "only a warning, because a node may have")
-				if slices.ContainsFunc(r.Causes, isAboutRaft) ||
-					hasWarnings != (len(r.Raft.Findings) > 0) {
-					t.Error(text)
-				}
-			})
-		}
+	for i, option := range append([]string{"plain"}, plainOptions...) {
+		forScenarioSeeds(t, option, func(t *testing.T, seed uint64) {
+			if i > 0 {
+				short.Skip(t, "each row runs a cluster for many virtual seconds")
+			}
+			o := toyOptions(t, 6)
+			o.Nemesis, o.NemesisInterval = "partition,kill,pause", 0.5
+			o.DataFlag, o.Seed, o.Rate = "--data-dir", 100*seed+uint64(i), 20
+			o.NodeCount = 3 + int(o.Seed)%3
+			r, text := mustRun(t, "", o, using(launchPlainRaft(option, plainTimeout, seed)))
+			if len(r.Raft.Findings) > 0 {
+				t.Error(text)
+			}
+		})
+	}
+}
+
+func TestRestartWithoutADirectoryGivesOnlyWarnings(t *testing.T) {
+	o := toyOptions(t, 3)
+	o.Rate, o.NemesisPlan = 20, filepath.Join(t.TempDir(), "plan.txt")
+	if err := os.WriteFile(o.NemesisPlan, []byte("1s 1.5s kill all"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	r, text := mustRun(t, "", o, using(launchPlainRaft("", plainTimeout, 1)))
+	if slices.ContainsFunc(r.Causes, isAboutRaft) ||
+		!strings.Contains(text, "only a warning, because a node may have restarted") {
+		t.Error(text)
 	}
 }

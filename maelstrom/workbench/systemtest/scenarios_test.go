@@ -126,6 +126,7 @@ func TestScenariosExposeBugs(t *testing.T) {
 	} {
 		forScenarioSeeds(t, c.bug, func(t *testing.T, seed uint64) {
 			o := scenarioOptions(t, c.scenario, seed)
+			o.Raft = false // a proven violation needs no flag
 			r := runScenarios(t, o, launchPlainRaft(c.bug, plainTimeout, seed))
 			named := slices.ContainsFunc(r.Raft.Findings, func(f report.RaftFinding) bool { return f.Rule == c.rule })
 			if !named || r.Verdict != checker.Invalid {

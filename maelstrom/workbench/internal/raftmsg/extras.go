@@ -23,10 +23,10 @@ func (n *Names) Extras(body string, nodes []string) map[string]string {
 				value = inner
 			}
 			switch {
-			case !n.isExtra(name.Str):
+			case len(n.fields[name.Str]) > 0: // the user has said what it is
 			case value.IsObject() && depth < maxDepth:
 				add(value, depth+1)
-			case !namesNode(value, nodes):
+			case isExtra(name.Str) && !namesNode(value, nodes):
 				extras[strings.Clone(name.Str)] = strings.Clone(value.Raw)
 			}
 		}
@@ -36,8 +36,8 @@ func (n *Names) Extras(body string, nodes []string) map[string]string {
 }
 
 // isExtra reports whether a field may say more about a message than the package reads.
-func (n *Names) isExtra(name string) bool {
-	if len(n.fields[name]) > 0 || slices.Contains(endNames, string(fold(nil, name))) {
+func isExtra(name string) bool {
+	if slices.Contains(endNames, string(fold(nil, name))) {
 		return false
 	}
 	open := []field{fieldUnknown, fieldPreVote, fieldKey, fieldCommand, fieldRequest}
