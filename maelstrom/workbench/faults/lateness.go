@@ -47,24 +47,20 @@ func (n *Nemesis) notePlanned(s step, by time.Duration) {
 // because a pause waits for a node that is down or starting.
 func (n *Nemesis) noteStart(s step) {
 	n.mu.Lock()
-	by := s.episode.began - s.line.From
-	if !s.episode.recorded {
-		by = never
-	}
+	began := s.episode.began // 0 if it never has, which Missed reports
 	n.mu.Unlock()
-	n.notePlanned(step{line: s.line}, by)
+	n.notePlanned(step{line: s.line}, began-s.line.From)
 }
 
 // noteRest keeps what is late among the steps that the load has left. An error or the user may have
 // ended it early, so a step that was not due yet does not count.
 func (n *Nemesis) noteRest(steps agenda, now time.Duration) {
 	for _, s := range steps {
-		if s.ends {
-			n.noteStart(s)
+		if !s.ends {
+			continue // Missed reports it
 		}
-		isMissed := !s.ends && s.due() <= now
-		isOverdue := s.due() < n.Limit && now-s.due() > lateLimit
-		if isMissed || isOverdue {
+		n.noteStart(s)
+		if s.due() < n.Limit && now-s.due() > lateLimit {
 			n.notePlanned(s, never)
 		}
 	}

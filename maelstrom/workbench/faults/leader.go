@@ -15,6 +15,38 @@ import (
 // questionAhead is how long before a fault the nodes are polled for the second time.
 const questionAhead = 20 * time.Millisecond
 
+// maxLeaderWait is how long a fault waits for a leader at most. The Raft of Maelstrom's tutorial
+// has election timeouts of up to 4 s.
+const maxLeaderWait = 5 * time.Second
+
+// nextLook returns when to look for a leader again, after none was known at a time. ok is false if
+// the fault, which should last from from to until, can wait no longer: it keeps at least half of
+// its time, so that it still matters.
+func (n *Nemesis) nextLook(at, from, until time.Duration) (next time.Duration, ok bool) {
+	next = at + max(n.Patient, questionAhead)
+	return next, next-from <= min((min(until, n.Limit)-from)/2, maxLeaderWait)
+}
+
+// leaderFor returns the leader for the next fault of a schedule, or "", and when that fault is due.
+// One that needs the leader waits for an election.
+func (n *Nemesis) leaderFor(
+	ctx context.Context, d *schedule, from, fresh time.Duration,
+) (leader string, due time.Duration) {
+	leader, due = n.leader(from, fresh), from
+	for n.Strict && d.fault.needsLeader && leader == "" {
+		next, ok := n.nextLook(due, from, from+d.interval)
+		if !ok {
+			break
+		}
+		fresh = n.poll(ctx, next)
+		if !n.sleepTo(ctx, next) {
+			break
+		}
+		leader, due = n.leader(next, fresh), next
+	}
+	return leader, due
+}
+
 // poll asks for the nodes' status just before a fault that is due at the given time. It polls all
 // nodes twice: early enough for requests that queue behind delayed messages, and again just before
 // the fault. It returns before the fault is due. Concurrent faults share the replies, because a

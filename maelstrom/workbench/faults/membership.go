@@ -1,6 +1,7 @@
 package faults
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math/rand/v2"
@@ -51,6 +52,7 @@ type Membership struct {
 	Nodes    []string
 	Seed     uint64
 	Interval time.Duration
+	First    time.Duration // if not 0, it replaces the drawn time of the first move
 	Recorder *history.Recorder
 	Limit    time.Duration // how long changes are made
 	Patient  time.Duration // the client timeout
@@ -66,6 +68,9 @@ func (m *Membership) Run(ctx context.Context) {
 	gaps := clock.Stream(m.Seed, "nemesis", Members)
 	for k := 0; ; k++ {
 		gap := clock.Gap(gaps, m.Interval)
+		if k == 0 {
+			gap = cmp.Or(m.First, gap)
+		}
 		if m.Recorder.Now()+gap >= m.Limit || !clock.Sleep(ctx, gap) {
 			return
 		}
@@ -127,6 +132,15 @@ func (m *Membership) requestChange(ctx context.Context, move string, what member
 		}
 	}
 	return false
+}
+
+// showsChange reports whether a reply proves that the cluster has made a change. That includes one
+// whose own request has timed out. Initially all nodes are voters.
+func (m *Membership) showsChange(c *members.Call) bool {
+	if c.Answer == nil {
+		return false
+	}
+	return c.AsksForChange() || len(members.Without(m.Nodes, c.Answer.Voters)) > 0
 }
 
 // testRunning reports whether the test still has time left.

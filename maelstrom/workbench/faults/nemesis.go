@@ -80,6 +80,9 @@ type Nemesis struct {
 	Askers   []*members.Asker // status clients; empty if the leader is not tracked
 	Patient  time.Duration    // timeout of a status request
 	Fail     func(error)
+	// Strict makes faults happen as they were asked for: one that names the leader waits for one
+	// and hits no other node, and each random partition cuts a link.
+	Strict bool
 	// Overheard, if not nil, names the leader of nodes that do not answer status.
 	Overheard *raftmsg.Leadership
 	// Confirm, if not nil, returns an error if a kill or a pause has not taken effect. The test
@@ -104,6 +107,7 @@ type Nemesis struct {
 	paused   []string   // nodes whose processes are stopped
 	phases   []Phase    // so far
 	drawn    []*drawnFault
+	attempts []*episode // the faults that were due so far, whether or not they have started
 	late     []lateStep
 	// exited has a channel for the latest kill of each node. It is closed when that is complete.
 	exited map[string]chan struct{}
@@ -152,9 +156,14 @@ func (n *Nemesis) alternate(ctx context.Context, d *schedule, until time.Duratio
 			return f
 		}
 		if f == nil {
-			due := max(at, restarted)
-			leader := n.leader(due, fresh)
-			if f = n.startDrawn(d.begin(leader), due, leader); f == nil {
+			leader, due := n.leaderFor(ctx, d, max(at, restarted), fresh)
+			e := d.begin(leader)
+			if n.Strict && e.lacksLeader {
+				n.skip(e)
+				at += d.gap() // its end
+				continue
+			}
+			if f = n.startDrawn(e, due, leader); f == nil {
 				return nil
 			}
 			continue
@@ -196,6 +205,7 @@ func (n *Nemesis) endDrawn(ctx context.Context, f *drawnFault, at time.Duration)
 func (n *Nemesis) start(e *episode, leader string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
+	n.attempts = append(n.attempts, e)
 	if !n.awaitInit(e) {
 		return
 	}

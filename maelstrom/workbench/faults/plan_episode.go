@@ -22,6 +22,7 @@ func (n *Nemesis) plannedEpisode(l faultplan.Line, leader string, seed uint64) *
 	followers := n.candidates(l, leader, seed)
 	wantsLeader := l.Count(faultplan.Leader, n.Nodes) > 0
 	e.aimed = wantsLeader && leader != ""
+	e.lacksLeader = wantsLeader && leader == ""
 	if leader == "" && l.HasRoles(n.Nodes) {
 		var taken []string
 		if wantsLeader {

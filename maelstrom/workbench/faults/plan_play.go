@@ -21,6 +21,7 @@ type step struct {
 	line    *faultplan.Line
 	episode *episode // nil until its nodes are chosen
 	ends    bool
+	aimAt   time.Duration // when the leader is chosen
 }
 
 // due returns the time that the plan gives for the step.
@@ -34,9 +35,12 @@ func (s step) due() time.Duration {
 // agenda has the remaining steps, in order.
 type agenda []step
 
-// add inserts a step before those of the same time, so that an end precedes the starts.
+// add inserts an end before the steps of the same time, and a start after them.
 func (a *agenda) add(s step) {
-	i := sort.Search(len(*a), func(i int) bool { return (*a)[i].at >= s.at })
+	i := sort.Search(len(*a), func(i int) bool {
+		at := (*a)[i].at
+		return at > s.at || at == s.at && s.ends
+	})
 	*a = slices.Insert(*a, i, s)
 }
 
@@ -53,7 +57,7 @@ func (a agenda) owesRestart(kill step) bool {
 func (n *Nemesis) Play(ctx context.Context, plan faultplan.Plan, seed uint64) {
 	var steps agenda
 	for i := range plan {
-		steps = append(steps, step{at: plan[i].From, line: &plan[i]})
+		steps = append(steps, step{at: plan[i].From, line: &plan[i], aimAt: plan[i].From})
 	}
 	slices.SortStableFunc(steps, func(a, b step) int { return cmp.Compare(a.at, b.at) })
 	var beside sync.WaitGroup // neither a poll nor an init may delay a fault
@@ -66,7 +70,13 @@ func (n *Nemesis) Play(ctx context.Context, plan faultplan.Plan, seed uint64) {
 			steps = steps[1:]
 			switch {
 			case !s.ends:
-				steps.add(n.playStart(s, steps, seed))
+				next, ok := n.playStart(s, steps, seed)
+				if ok {
+					steps.add(next)
+				}
+				if next.aimAt > s.aimAt {
+					beside.Go(func() { n.poll(ctx, next.aimAt) })
+				}
 			case !n.awaitExits(s.episode.Killed, time.After(readyPoll)):
 				s.at = n.Recorder.Now() + readyPoll
 				steps.add(s)
@@ -89,19 +99,39 @@ func (n *Nemesis) Play(ctx context.Context, plan faultplan.Plan, seed uint64) {
 }
 
 // playStart starts a line if it can. It returns the line's next step: its end, or another attempt.
-func (n *Nemesis) playStart(s step, rest agenda, seed uint64) step {
-	leader := n.leader(s.line.From, s.line.From-n.Patient)
+// ok is false if the line has none, because no leader was known.
+func (n *Nemesis) playStart(s step, rest agenda, seed uint64) (next step, ok bool) {
+	leader := n.leader(s.aimAt, s.aimAt-n.Patient)
 	if s.episode == nil {
-		s.episode = n.plannedEpisode(*s.line, leader, seed)
+		e := n.plannedEpisode(*s.line, leader, seed)
+		if n.Strict && e.lacksLeader {
+			return n.awaitLeader(s, e)
+		}
+		s.episode = e
 	}
 	// The other lines go on while a kill waits for its nodes to start.
 	if n.isStarting(s.episode.Killed) || rest.owesRestart(s) {
 		s.at = n.Recorder.Now() + readyPoll
-		return s
+		return s, true
 	}
 	n.start(s.episode, leader)
 	s.at, s.ends = s.line.Until, true
-	return s
+	return s, true
+}
+
+// awaitLeader returns the next attempt at a line that has found no leader, or gives the line up.
+func (n *Nemesis) awaitLeader(s step, e *episode) (next step, ok bool) {
+	until := s.line.Until
+	if faultplan.Kills(s.line.Fault) {
+		until = n.Limit // a kill has its effect even if the restart follows at once
+	}
+	at, ok := n.nextLook(s.aimAt, s.line.From, until)
+	if !ok {
+		n.skip(e)
+		return s, false
+	}
+	s.at, s.aimAt = at, at
+	return s, true
 }
 
 // pollBefore makes sure that the board has fresh replies at each start.

@@ -52,6 +52,8 @@ func (f *drawnFault) text(nodes []string, precision time.Duration) string {
 	switch {
 	case f.isEmpty():
 		return "# " + l.String() + "  (it cut no link)"
+	case len(f.Paused) > 0 && !f.recorded: // a plan with this line would be unknown
+		return "# " + l.String() + "  (its nodes were down)"
 	case f.aimed && f.leader == "":
 		return l.String() + "  # instead of the leader, which was unknown"
 	case f.aimed && !slices.Contains(nodes, faultplan.Leader):

@@ -1,6 +1,7 @@
 package faults
 
 import (
+	"cmp"
 	"math/rand/v2"
 	"time"
 
@@ -23,6 +24,9 @@ type episode struct {
 	Links network.Grudge
 	// Guess says which nodes the fault has hit because no leader was known, or is "".
 	Guess string
+
+	// lacksLeader is set if the user has named the leader as its target, and none is known.
+	lacksLeader bool
 
 	aimed    bool           // it is meant for the leader
 	instead  string         // the node that a drawn fault hits because the leader is unknown
@@ -59,6 +63,10 @@ type schedule struct {
 	nodes    []string
 	interval time.Duration
 	draws    *rand.Rand
+	start    time.Duration // if not 0, it replaces the drawn start of the first fault
+	// spare, if not nil, draws the node to cut off if a partition cuts no link. It is a stream of
+	// its own, so that the other faults of a seed stay as they are.
+	spare *rand.Rand
 
 	last   *episode // if not nil, it replaces all that the schedule draws from lastAt on
 	lastAt time.Duration
@@ -68,15 +76,32 @@ type schedule struct {
 func NewDisturbances(faults, nodes []string, interval time.Duration, seed uint64) []*schedule {
 	var all []*schedule
 	for _, name := range faults {
-		if name == Members {
-			continue
+		if name != Members {
+			all = append(all, newSchedule(name, nodes, interval, seed))
 		}
-		fault, stream := lookup(name), name
-		if fault.unnamedStream {
-			stream = ""
+	}
+	return all
+}
+
+func newSchedule(name string, nodes []string, interval time.Duration, seed uint64) *schedule {
+	fault, stream := lookup(name), name
+	if fault.unnamedStream {
+		stream = ""
+	}
+	draws := clock.Stream(seed, "nemesis", stream)
+	return &schedule{fault: fault, nodes: nodes, interval: interval, draws: draws}
+}
+
+// Schedules is NewDisturbances for the nodes of the nemesis, with a window for the first faults.
+func (n *Nemesis) Schedules(
+	faults []string, interval time.Duration, first Window, seed uint64,
+) []*schedule {
+	all := NewDisturbances(faults, n.Nodes, interval, seed)
+	for _, d := range all {
+		d.start = first.Start(d.fault.name, faults, interval, seed)
+		if n.Strict {
+			d.spare = clock.Stream(seed, "nemesis", "spare")
 		}
-		draws := clock.Stream(seed, "nemesis", stream)
-		all = append(all, &schedule{fault: fault, nodes: nodes, interval: interval, draws: draws})
 	}
 	return all
 }
@@ -87,17 +112,21 @@ func (d *schedule) EndWithCut(node string, at time.Duration) {
 	if d.fault.name != Partition {
 		return
 	}
+	d.last, d.lastAt = &episode{Fault: Partition, Kind: kindOne, Grudge: d.isolate(node)}, at
+}
+
+// isolate returns all links of a node.
+func (d *schedule) isolate(node string) network.Grudge {
 	alone := []string{node}
-	grudge := network.Split(alone, members.Without(d.nodes, alone))
-	d.last, d.lastAt = &episode{Fault: Partition, Kind: kindOne, Grudge: grudge}, at
+	return network.Split(alone, members.Without(d.nodes, alone))
 }
 
 // first returns the start time of the first fault.
 func (d *schedule) first() time.Duration {
 	if d.fault.startsAtOnce {
-		return 0
+		return d.start
 	}
-	return d.gap()
+	return cmp.Or(d.start, d.gap()) // the draw keeps the later ones as they are
 }
 
 // gap draws the time from one event, start or stop, to the next.
@@ -112,5 +141,6 @@ func (d *schedule) gap() time.Duration {
 func (d *schedule) begin(leader string) *episode {
 	e := &episode{Fault: d.fault.name, Kind: d.fault.name}
 	d.fault.draw(d, e, leader)
+	e.lacksLeader = d.fault.needsLeader && leader == ""
 	return e
 }

@@ -149,11 +149,6 @@ func TestLateLineIsReported(t *testing.T) {
 			"1 1 kill n0\n1 end pause n0", planLimit, "", "the last line waits for init",
 		},
 		{
-			slowInit, "1 1 kill n0\n1.5 1.6 pause n0", planLimit,
-			start2 + "never came.", "a pause ends first",
-		},
-		{slowInit, again, 1600 * time.Millisecond, start2 + "never came.", "the load ends first"},
-		{
 			slowCluster{kill: time.Hour},
 			"1 2 kill n0", planLimit,
 			"The end of line 1 of the plan, due at 2 s, never came.", "no restart",

@@ -5,8 +5,6 @@ import (
 	"strings"
 
 	"maelraft/maelstrom/workbench/internal/faultplan"
-	"maelraft/maelstrom/workbench/members"
-	"maelraft/maelstrom/workbench/network"
 )
 
 // Names of the faults in --nemesis. Several can be active at once.
@@ -36,6 +34,7 @@ type definition struct {
 	draw       func(d *schedule, e *episode, leader string)
 	start, end eventText // printed during the run
 
+	needsLeader  bool // a fault that hits another node is not the one that was asked for
 	startsAtOnce bool // otherwise the first fault starts after a gap
 	periodic     bool // each gap is the interval, instead of uniform in [0, 2*interval]
 	// unnamedStream keeps the schedule that a stored run names by its seed. The faults that set it
@@ -49,6 +48,9 @@ var table = []definition{
 		name: Partition, help: "partition (Maelstrom's four kinds)",
 		draw: func(d *schedule, e *episode, _ string) {
 			e.Kind, e.Grudge = drawPartition(d.draws, d.nodes)
+			if e.isEmpty() && d.spare != nil {
+				e.Kind, e.Grudge = kindOne, partition(d.spare, kindOne, d.nodes)
+			}
 		},
 		start: describeCut, end: healedCut,
 		startsAtOnce:  true, // as in Maelstrom
@@ -75,10 +77,10 @@ var table = []definition{
 			if leader == "" {
 				e.Kind += " (random node: no leader known)"
 			}
-			victim := []string{d.aim(e, leader)}
-			e.Grudge = network.Split(victim, members.Without(d.nodes, victim))
+			e.Grudge = d.isolate(d.aim(e, leader))
 		},
 		start: describeCut, end: healedCut,
+		needsLeader:   true,
 		periodic:      true, // leaves time for an election, and 20 cuts take 40 intervals
 		unnamedStream: true,
 	},

@@ -20,6 +20,7 @@ type Facts struct {
 	Finals int
 
 	Phases         []faults.Phase // of faults
+	Missed         []faults.Miss  // the faults that were asked for, and have not happened
 	ChangesMembers bool
 	Calls          []*members.Call  // membership requests
 	Samples        []members.Sample // status replies

@@ -141,17 +141,17 @@ func TestPlannedSharesOfDuplicatesAndReordering(t *testing.T) {
 	}
 }
 
-func TestResultNamesTheNodeHitInsteadOfTheLeader(t *testing.T) {
+func TestResultNamesTheNodeHitWithoutALeader(t *testing.T) {
 	t.Parallel()
-	const flags, plan = "--time-limit 2", "0 1 partition leader"
-	if r, text := typePlan(t, flags, plan, pingers("n1", time.Second)); r.Faults.Guesses != nil ||
-		!strings.Contains(text, "cut n1 (the leader) off") {
+	const flags = "--time-limit 2"
+	r, text := typePlan(t, flags, "0 1 partition leader", pingers("n1", time.Second))
+	if r.Faults.Guesses != nil || !strings.Contains(text, "cut n1 (the leader) off") {
 		t.Error(text)
 	}
-	r, text := typePlan(t, flags, plan, pingers("", time.Second))
+	r, text = typePlan(t, flags, "0 1 partition follower", pingers("", time.Second))
 	_, after, _ := strings.Cut(text, "line 1: cut ")
-	want := "No leader was known at 0 s, so line 1 of the plan hit " + after[:2] + " as the leader."
-	wantInAnswer(t, text, want)
+	want := "No leader was known at 0 s, so line 1 of the plan hit " + after[:2] + " as a follower."
+	wantInAnswer(t, text, "VALID\n", want)
 	if r.Verdict = checker.Invalid; !slices.Contains(r.Answer().Notes, want) {
 		t.Errorf("a failure has only %q", r.Answer().Notes)
 	}

@@ -56,13 +56,13 @@ func TestLeaderIsTakenFromStatusOrMessages(t *testing.T) {
 		{"no reply to status", usual, "", "on", "", cut, "n3"},
 		{"no request for status", usual, "n1", "off", "", cut, "n3"},
 		{"status has priority", usual, "n1", "on", "", cut, "n1"},
-		{"status has no leader", usual, "none", "on", "", cut, "?"},
-		{"not a Raft", "beat", "", "off", "", cut, "?"},
+		{"status has no leader", usual, "none", "on", "", cut, ""},
+		{"not a Raft", "beat", "", "off", "", cut, ""},
 		{"other names", "beat", "", "off", "beat=append_entries", cut, "n3"},
 		{"lines that start together", usual, "", "off", "", "1 2 kill leader\n" + cut, "n3 n3"},
-		{"killed", usual, "", "off", "", "1 2 kill leader\n1.5 2 slow leader", "n3 ?"},
-		{"paused", usual, "", "off", "", "1 2 pause leader\n1.5 2 slow leader", "n3 ?"},
-		{"restarted", usual, "", "off", "", "1 1.1 kill leader\n1.5 2 slow leader", "n3 ?"},
+		{"killed", usual, "", "off", "", "1 2 kill leader\n1.5 2 slow leader", "n3"},
+		{"paused", usual, "", "off", "", "1 2 pause leader\n1.5 2 slow leader", "n3"},
+		{"restarted", usual, "", "off", "", "1 1.1 kill leader\n1.5 2 slow leader", "n3"},
 		{"heard again", usual, "", "off", "", "1 1.1 kill leader\n2.5 3 slow leader", "n3 n3"},
 	} {
 		o := planOptions(t, 3, c.plan)
@@ -70,11 +70,12 @@ func TestLeaderIsTakenFromStatusOrMessages(t *testing.T) {
 		r, starts := phasesOf(t, o, heartbeaters(c.kind, c.claimant))
 		var leaders []string
 		for _, p := range starts {
-			leaders = append(leaders, map[bool]string{true: "?", false: p.Leader}[p.Leader == ""])
+			leaders = append(leaders, p.Leader)
 		}
+		isMissed := len(starts) <= strings.Count(c.plan, "\n")
 		got := strings.Join(leaders, " ")
-		if got != c.want || len(r.Faults.Guesses) != strings.Count(got, "?") {
-			t.Errorf("%s: the leaders are %s, with the notes %q", c.name, got, r.Faults.Guesses)
+		if got != c.want || isMissed != strings.Contains(fmt.Sprint(r.Reasons), "no leader") {
+			t.Errorf("%s: the leaders are %s, with the reasons %q", c.name, got, r.Reasons)
 		}
 	}
 }
@@ -92,7 +93,7 @@ func TestDrawnFaultSaysWhenItGuesses(t *testing.T) {
 		nemesis, kind          string
 		quirks, aims, hasGuess bool
 	}{
-		{faults.LeaderCut, "beat", false, false, true},
+		{faults.LeaderCut, "beat", false, false, false},        // it hits no other node
 		{faults.LeaderCut, "append_entries", true, true, true}, // before the first heartbeat
 		{faults.Pause, "append_entries", false, true, true},    // also just after a pause of n3
 		{faults.Pause, "request_vote", false, false, true},

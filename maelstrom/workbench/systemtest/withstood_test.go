@@ -24,12 +24,16 @@ func TestPassSaysWhatItWithstood(t *testing.T) {
 		node    func(*sketch)
 		want    string
 	}{
-		"no faults":   {Flags{}, talking, `^$`},
-		"cuts":        {Flags{Nemesis: "one-way"}, talking, `\d faults \(one-way\)` + dropped},
-		"no link cut": {Flags{Nemesis: "bridge", NodeCount: 2}, talking, noEffect},
-		"none begins": {Flags{Nemesis: "kill", NemesisInterval: 1000}, talking, noEffect},
-		"no message":  {Flags{Nemesis: "one-way,loss,duplicate,reorder,slow"}, silent, noTalk},
-		"loss":        {Flags{Nemesis: "loss"}, talking, `\(loss\)` + dropped},
+		"no faults": {Flags{}, talking, `^$`},
+		"cuts":      {Flags{Nemesis: "one-way"}, talking, `\d faults \(one-way\)` + dropped},
+		"no link cut": {
+			Flags{Nemesis: "bridge", NodeCount: 2, MaelstromQuirks: true}, talking, noEffect,
+		},
+		"none begins": {
+			Flags{Nemesis: "kill", NemesisInterval: 1000, MaelstromQuirks: true}, talking, noEffect,
+		},
+		"no message": {Flags{Nemesis: "one-way,loss,duplicate,reorder,slow"}, silent, noTalk},
+		"loss":       {Flags{Nemesis: "loss"}, talking, `\(loss\)` + dropped},
 		"delays": {
 			Flags{Nemesis: "slow,reorder,duplicate"},
 			talking, `^Withstood \d+ faults \(\d duplicate, \d reorder, \d slow\)` + intact + `$`,

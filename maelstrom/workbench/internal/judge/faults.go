@@ -2,11 +2,16 @@ package judge
 
 import (
 	"fmt"
+	"maps"
 	"slices"
+	"strings"
 	"time"
 
+	"maelraft/maelstrom/internal/base/printable"
 	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/faults"
 	"maelraft/maelstrom/workbench/history"
+	"maelraft/maelstrom/workbench/internal/spec"
 )
 
 // This file has the rules on whether the faults that a test asked for have happened.
@@ -20,9 +25,74 @@ type MissedFault struct {
 	Until time.Duration `json:"-"` // the last attempt that failed
 }
 
-// missedFault reports a node that has served a request without its fault. A node that the user has
+// missedFault reports the faults that a test has asked for, and that have not happened.
+func missedFault(e *Evidence) []cause { return append(unplayedFaults(e), refusedFault(e)...) }
+
+// unplayedFaults has a cause for each obstacle that has kept the bench from injecting a fault. A
+// test that has ended early has its cause already.
+func unplayedFaults(e *Evidence) (found []cause) {
+	if e.Facts == nil || e.Failure != nil || e.Stopped || e.Aborted {
+		return nil
+	}
+	missed := map[faults.Obstacle][]faults.Request{}
+	for _, m := range e.Facts.Missed {
+		missed[m.Obstacle] = append(missed[m.Obstacle], m.Request)
+	}
+	for _, why := range slices.Sorted(maps.Keys(missed)) {
+		text := nameRequests(missed[why]) + " did not happen, because " + explainMiss(e.Test, why)
+		found = append(found, forStrict(testRule("missed-fault"), checker.Unknown, text))
+	}
+	return found
+}
+
+// maxNamedLines is how many lines of a plan a cause names.
+const maxNamedLines = 3
+
+// nameRequests names faults of --nemesis, or lines of a plan. A test never has both.
+func nameRequests(all []faults.Request) string {
+	var names []string
+	if all[0].Line == 0 {
+		for _, r := range all {
+			names = append(names, r.Fault)
+		}
+		return "--nemesis " + strings.Join(names, ",")
+	}
+	for _, r := range all[:min(len(all), maxNamedLines)] {
+		names = append(names, fmt.Sprintf("line %d (%s)", r.Line, r.Fault))
+	}
+	if more := len(all) - len(names); more > 0 {
+		names = append(names, fmt.Sprintf("%d more", more))
+	}
+	return printable.List(names) + " of the plan"
+}
+
+// explainMiss says what has kept a fault from happening, and what to change.
+func explainMiss(t spec.Test, why faults.Obstacle) string {
+	isPlanned := len(t.Faults.Plan.Lines) > 0
+	sooner := "raise --time-limit or lower --nemesis-interval"
+	switch {
+	case why == faults.NoLeader:
+		return "no leader was known; leave time for an election, and let the nodes answer " +
+			"status or send Raft's messages (docs/bench/faults.md#aim-at-the-leader)"
+	case why == faults.NoLink && isPlanned:
+		return "one side has no node; name other nodes, or raise --node-count"
+	case why == faults.NoLink:
+		return "no link was cut; use more nodes"
+	case why == faults.NodesDown && isPlanned:
+		return "the nodes were down; pause them while they run"
+	case why == faults.NodesDown:
+		return "the nodes to pause were down; " + sooner
+	case why == faults.NoChange:
+		return "the cluster confirmed no change of members; " + sooner
+	case isPlanned:
+		return "the load ended first; raise --time-limit"
+	}
+	return "the load ended first; " + sooner
+}
+
+// refusedFault reports a node that has served a request without its fault. A node that the user has
 // killed misses faults too, and that does not make the test easier.
-func missedFault(e *Evidence) []cause {
+func refusedFault(e *Evidence) []cause {
 	for _, m := range e.Missed {
 		served := func(o *history.Op) bool {
 			meanwhile := o.Invoked.Time > m.Since && o.Returned.Time < m.Until

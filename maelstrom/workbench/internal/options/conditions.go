@@ -88,7 +88,7 @@ func (o Request) drawnCondition(names []string) string {
 		names = strings.Split(strings.Replace(o.Nemesis, "kill,pause", "kill or pause", 1), ",")
 	}
 	return fmt.Sprintf("%s, each starting or ending every %g s on average",
-		strings.Join(names, ", "), o.NemesisInterval)
+		strings.Join(names, ", "), o.interval())
 }
 
 // mayLoseData reports whether the bench starts the nodes, and knows of no place for their data.

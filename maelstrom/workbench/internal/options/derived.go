@@ -27,6 +27,38 @@ func (o Request) drawnFaults() []string {
 	return strings.Split(o.Nemesis, ",")
 }
 
+// fitsFaults reports whether the bench chooses the times of the random faults so that each happens.
+// It keeps an interval that the user or the course has set, and Maelstrom's schedule.
+func (o Request) fitsFaults() bool {
+	isDefault := o.NemesisInterval == Default().NemesisInterval && !o.Added.hasInterval
+	return isDefault && !o.MaelstromQuirks && len(o.drawnFaults()) > 0
+}
+
+// interval returns the mean time between the starts and ends of a random fault, in seconds. The
+// time before the first fault is at most twice as long.
+func (o Request) interval() float64 {
+	if !o.fitsFaults() {
+		return o.NemesisInterval
+	}
+	return max(min(o.NemesisInterval, o.TimeLimit/2), minInterval)
+}
+
+// minInterval is the least --nemesis-interval, in seconds.
+const minInterval = 0.001
+
+// firstFaults returns the window for the first fault of each kind.
+func (o Request) firstFaults() faults.Window {
+	limit := seconds(o.TimeLimit)
+	margin := faults.Margin(limit)
+	switch {
+	case o.fitsFaults():
+		return faults.Window{Earliest: margin, Latest: limit - margin}
+	case o.judgesSafetyOnly() && !o.MaelstromQuirks: // a student cannot lengthen the course's test
+		return faults.Window{Latest: limit - margin}
+	}
+	return faults.Window{}
+}
+
 // nodeNames returns the names of the nodes.
 func (o Request) nodeNames() []string {
 	if len(o.Nodes) > 0 {

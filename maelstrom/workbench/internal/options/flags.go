@@ -52,7 +52,7 @@ type Flags struct {
 	// variable "faults", which maelraft sets to [faults.Help].
 	Nemesis string `help:"Faults to inject, for example kill,partition: ${faults=see the manual}. Default: none." default:"none" placeholder:"LIST"`
 	// NemesisInterval is the mean time between fault events, in seconds.
-	NemesisInterval float64 `help:"Mean duration of a fault, and of the gap between faults, in seconds (decimals allowed)." default:"10" unit:"s"`
+	NemesisInterval float64 `help:"Mean duration of a fault, and of the gap between faults, in seconds (decimals allowed). Without this flag, it is at most half of --time-limit, and each kind of fault starts in time." default:"10" unit:"s"`
 	// NemesisPlan is the path of a file with faults, which replace those that Nemesis would draw.
 	NemesisPlan string `help:"Inject the faults of a file, with lines such as '3s 6s partition leader' or '0s end loss 5%' (docs/bench/faults.md). A plan can also have 'wipe n0' and 'slow-disk n0 200ms'. Without --time-limit, the test lasts long enough for them. A test with --nemesis stores its faults in this form, as faults.txt." placeholder:"FILE" json:",omitempty"`
 	// Scenario is a comma-separated list of scenarios, or "all". They replace the random load.

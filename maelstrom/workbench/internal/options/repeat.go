@@ -36,6 +36,9 @@ func (o Request) baseCommand() baseCommand {
 	if o.secondsForPlan() != Default().TimeLimit {
 		defaults.TimeLimit = 0 // the command names the limit, which then survives edits of the plan
 	}
+	if o.Added.hasInterval {
+		defaults.NemesisInterval = 0 // without the flag, the bench would fit the faults to the test
+	}
 	return baseCommand{words: []string{"maelraft", "test"}, defaults: defaults}
 }
 
@@ -45,7 +48,8 @@ func (o Request) baseCommand() baseCommand {
 func (o Request) OfChallenge(name string, given []string, defaults Flags) Additions {
 	words := []string{"maelraft", "test", "--challenge", name}
 	return Additions{
-		Caller: spec.Caller{Challenge: name, Program: o.Added.Program, OwnNode: o.Added.OwnNode},
+		Caller:      spec.Caller{Challenge: name, Program: o.Added.Program, OwnNode: o.Added.OwnNode},
+		hasInterval: slices.Contains(given, intervalFlag),
 		repeat: &baseCommand{
 			words: words, defaults: defaults, needsBin: true, given: given, typed: o.Flags,
 		},

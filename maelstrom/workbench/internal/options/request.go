@@ -12,6 +12,8 @@ import (
 	"maelraft/maelstrom/workbench/report"
 )
 
+const intervalFlag = "--nemesis-interval"
+
 // Request is a test as it was asked for. Its methods return changed copies.
 type Request struct {
 	Flags
@@ -36,6 +38,8 @@ type Additions struct {
 	// Scenario, if not nil, is the scenario of a lesson, which --scenario need not offer.
 	Scenario *scenario.Scenario
 
+	// hasInterval is set if the user has typed --nemesis-interval, perhaps with its default value.
+	hasInterval bool
 	// repeat is the basis of the command that repeats the test; nil means maelraft test.
 	repeat *baseCommand
 }
@@ -49,6 +53,7 @@ func (o Request) With(more Flags, keep ...string) Request {
 // WithDefaults returns the request with the defaults of the command line that depend on --scenario
 // and on the plan, which must have been read. given lists the flags that the user has typed.
 func (o Request) WithDefaults(given []string) Request {
+	o.Added.hasInterval = slices.Contains(given, intervalFlag)
 	if o.NemesisPlan != "" {
 		o = o.With(Flags{TimeLimit: o.secondsForPlan()}, given...)
 	}

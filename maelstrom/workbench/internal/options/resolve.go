@@ -54,7 +54,8 @@ func (o Request) describe(cluster []*transport.Remote) spec.Test {
 		},
 		Faults: spec.Faults{
 			Delay: network.Delay{Mean: o.meanLatency(), Dist: o.LatencyDist},
-			Drawn: o.drawnFaults(), Interval: seconds(o.NemesisInterval), Plan: o.plan.Plan,
+			Drawn: o.drawnFaults(), Interval: seconds(o.interval()), First: o.firstFaults(),
+			Plan:      o.plan.Plan,
 			Redeliver: o.Redeliver, AimAtLeader: o.aimsAtLeader(),
 			LastCut: o.lastCut(load.Settle), StaleFrom: o.staleFrom(),
 		},
@@ -110,6 +111,7 @@ func (o Request) aimsAtLeader() bool {
 
 // returned returns the flags for the result of a test.
 func (o Request) returned(electionTimeout time.Duration) any {
+	o.NemesisInterval = o.interval()
 	o.ElectionTimeout = int(electionTimeout.Milliseconds())
 	return o.Flags
 }

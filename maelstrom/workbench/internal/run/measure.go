@@ -68,12 +68,14 @@ func (b *bench) facts() *figures.Facts {
 	}
 	if b.nemesis != nil {
 		f.Phases = b.nemesis.Record()
+		f.Missed = b.nemesis.Missed(t.Faults.Drawn, t.Faults.Plan.Lines)
 	}
 	if b.remote != nil {
 		b.remote.includeKept(f.Phases, f.Nodes)
 	}
 	if b.members != nil {
 		f.Calls = b.members.Calls
+		f.Missed = append(f.Missed, b.members.Missed()...)
 	}
 	for _, s := range b.watch.Standstills() {
 		f.Stood = append(f.Stood,

@@ -28,7 +28,7 @@ func (b *bench) startNemesis(ctx, side context.Context, wg *sync.WaitGroup) {
 	b.nemesis = &faults.Nemesis{
 		Target: b.cluster, Nodes: nodes, Recorder: b.recorder, Limit: limit,
 		Board: b.board, Askers: askers, Patient: members.StatusLimit(t.Faults.Delay.Mean),
-		Fail: b.cluster.Fail, Confirm: b.confirmFaults,
+		Fail: b.cluster.Fail, Confirm: b.confirmFaults, Strict: !t.Rules.Quirks,
 		Opened: func() { close(opened) }, Killed: b.load.Killed, Disks: &b.disks,
 	}
 	if t.Faults.AimAtLeader {
@@ -48,7 +48,7 @@ func (b *bench) startNemesis(ctx, side context.Context, wg *sync.WaitGroup) {
 	if b.processFaults != nil {
 		wg.Go(func() { b.processFaults.Run(ctx, side) })
 	}
-	for _, d := range faults.NewDisturbances(drawn, nodes, interval, t.Seed) {
+	for _, d := range b.nemesis.Schedules(drawn, interval, t.Faults.First, t.Seed) {
 		if cut != nil {
 			d.EndWithCut(cut.Node, cut.At)
 		}
@@ -59,6 +59,7 @@ func (b *bench) startNemesis(ctx, side context.Context, wg *sync.WaitGroup) {
 		b.members = &faults.Membership{
 			Client: b.cluster.Net.AddClient(), Nodes: nodes, Seed: t.Seed,
 			Interval: interval, Recorder: b.recorder, Limit: limit, Patient: t.Load.ReplyTimeout,
+			First: t.Faults.First.Start(faults.Members, drawn, interval, t.Seed),
 			Pause: members.StatusLimit(t.Faults.Delay.Mean),
 			Judge: func(v *protocol.Violation) { b.cluster.Judge(b.cluster.Ctx, v) },
 		}

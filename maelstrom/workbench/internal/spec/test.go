@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"maelraft/maelstrom/transport"
+	"maelraft/maelstrom/workbench/faults"
 	"maelraft/maelstrom/workbench/internal/diagnosis"
 	"maelraft/maelstrom/workbench/internal/faultplan"
 	"maelraft/maelstrom/workbench/internal/scenario"
@@ -69,6 +70,7 @@ type Faults struct {
 	Delay       network.Delay
 	Drawn       []string      // the faults that the nemesis draws
 	Interval    time.Duration // their mean duration
+	First       faults.Window // for the first fault of each kind
 	Plan        Plan
 	Redeliver   bool
 	AimAtLeader bool            // a fault may aim at the leader
