@@ -35,7 +35,7 @@ type Result struct {
 	// Checked is what the workload's checker found.
 	Checked checker.Result `json:"checked"`
 	// Raft is what the check of Raft's rules found. It is nil if the nodes sent no Raft messages,
-	// unless the test has --raft.
+	// unless the test has --raft. A finding counts unless it has a Warning.
 	Raft *Raft `json:"raft,omitempty"`
 	// Violations lists the first violations of each rule of the protocol, earliest first.
 	// ViolationCount counts all.

@@ -23,7 +23,7 @@ type Options struct {
 	// MaelstromQuirks makes the official verdict the one that counts.
 	MaelstromQuirks bool `help:"Use Maelstrom's verdict instead of the strict one."`
 	// Raft also checks the stored messages of each run.
-	Raft bool `help:"Also require the messages of a stored run to obey the rules of Raft. Needs run directories."`
+	Raft bool `help:"Check the messages of a stored run again, and require that the rules of Raft can be checked. Needs run directories."`
 	// Quiet leaves only the final verdict line.
 	Quiet bool `help:"Print only the verdict line."`
 }

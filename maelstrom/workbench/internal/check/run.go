@@ -11,9 +11,11 @@ import (
 	"slices"
 	"strings"
 
+	"maelraft/maelstrom/internal/base/datadir"
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/faults"
 	"maelraft/maelstrom/workbench/history"
+	"maelraft/maelstrom/workbench/internal/course"
 	"maelraft/maelstrom/workbench/internal/raftcheck"
 	"maelraft/maelstrom/workbench/internal/raftmsg"
 	"maelraft/maelstrom/workbench/internal/resultfile"
@@ -90,7 +92,15 @@ func (s *Source) checkRaft(h *history.History) (*raftcheck.Result, error) {
 		return nil, &history.FileError{File: s.file, Err: err}
 	}
 	dir, flags := filepath.Dir(s.file), s.run.Options
+	premise := raftcheck.SomeRaft
+	if course.Find(s.run.Challenge) != nil {
+		premise = raftcheck.PaperRaft
+	}
+	namesNode := func(arg string) bool { return strings.Contains(arg, datadir.Placeholder) }
 	found, err := raftcheck.CheckDir(dir, raftcheck.Cluster{
+		Premise:        premise,
+		HasDirectories: flags.DataFlag != "" || slices.ContainsFunc(flags.NodeArgs, namesNode),
+
 		Nodes: h.Nodes, Names: raftmsg.ValidNames(flags.RaftNames), Wipe: raftcheck.FirstWipe(h),
 		ChangesMembers: slices.Contains(strings.Split(flags.Nemesis, ","), faults.Members),
 	})

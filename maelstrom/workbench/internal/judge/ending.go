@@ -54,16 +54,19 @@ func (e *Evidence) provenPart(checked checker.Result) checker.Result {
 
 // provenAnomalies returns the causes for the anomalies, without those for the checker's doubts.
 func provenAnomalies(e *Evidence) []cause {
-	all := append(strictAnomalies(e), officialAnomalies(e)...)
+	return onlyInvalid(append(strictAnomalies(e), officialAnomalies(e)...))
+}
+
+func onlyInvalid(all []cause) []cause {
 	return slices.DeleteFunc(all, func(c cause) bool { return !c.isInvalid() })
 }
 
-// provenRaft returns the causes for the broken rules of Raft, without those for missing messages.
+// provenRaft returns the causes for the broken rules of Raft, without those for any doubt.
 func provenRaft(e *Evidence) []cause {
 	if e.raft == nil || len(e.raft.Findings) == 0 {
 		return nil
 	}
-	all := brokenRaft(e)
+	all := onlyInvalid(brokenRaft(e))
 	if e.followsMaelstrom() {
 		for i := range all {
 			all[i].Official = checker.Valid

@@ -62,7 +62,7 @@ type Flags struct {
 	// FinalReads reads every key at every node at the end of a lin-kv test.
 	FinalReads bool `help:"After a lin-kv load, heal all faults, restart killed nodes and read every key at every node. These reads are checked too, and all must be answered."`
 	// Raft makes violations of Raft's rules part of the verdict.
-	Raft bool `help:"Require the messages between nodes to obey the rules of Raft. Without this flag, violations are only warnings."`
+	Raft bool `help:"Require that the messages between nodes can be checked against the rules of Raft. A proven violation is invalid without this flag too."`
 	// RaftNames maps the nodes' own names for the types and fields of Raft's messages.
 	RaftNames string `help:"What the nodes' own names for Raft's types and fields mean, for example ballot=request_vote,epoch=term. The bench prints a draft if it cannot read a message (docs/course/scenarios.md)." placeholder:"MAP" json:",omitempty"`
 	// Availability is the minimum fraction of ok operations in a valid test; "total" means 1.
@@ -103,7 +103,7 @@ type Flags struct {
 	// Store is the directory that receives histories, logs and results.
 	Store string `help:"Directory for histories, node logs and results." default:"store" placeholder:"DIR"`
 	// Quiet leaves only the final verdict line on the bench's output.
-	Quiet bool `help:"Print only the verdict line. A test that fails also prints its seed on stderr."`
+	Quiet bool `help:"Print only the verdict line. On stderr, a pass says what was not checked, and a test that fails prints its seed."`
 	// NodeArgs are passed to every node unchanged.
 	NodeArgs []string `help:"Arguments for the nodes, after --. Nodes run in another directory, so use absolute paths." arg:"" optional:"" name:"node-args"`
 }

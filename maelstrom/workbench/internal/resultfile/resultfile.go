@@ -50,6 +50,7 @@ type Options struct {
 	Bin               string
 	NodeArgs, Cluster []string
 	RaftNames         string
+	DataFlag          string
 }
 
 // Parse decodes the text of a file. It does not check the verdicts; see IsVerdict.
