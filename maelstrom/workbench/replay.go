@@ -16,6 +16,7 @@ import (
 	"maelraft/maelstrom/workbench/history"
 	"maelraft/maelstrom/workbench/internal/options"
 	"maelraft/maelstrom/workbench/internal/replay"
+	"maelraft/maelstrom/workbench/internal/safefile"
 	"maelraft/maelstrom/workbench/internal/virtual"
 	"maelraft/maelstrom/workbench/protocol"
 	"maelraft/maelstrom/workbench/report"
@@ -75,12 +76,15 @@ func (c ReplayCommand) replay(ctx context.Context, out *report.Printer, s *virtu
 	return nil
 }
 
+// maxScheduleMiB limits the file of a schedule. It admits about 500,000 actions.
+const maxScheduleMiB = 64
+
 // readSchedule reads a schedule from a file, or from the directory of a run.
 func readSchedule(file string) (virtual.Schedule, error) {
 	if info, err := os.Stat(file); err == nil && info.IsDir() {
 		file = filepath.Join(file, replay.ScheduleFile)
 	}
-	text, err := os.ReadFile(file)
+	text, err := safefile.Read(file, maxScheduleMiB)
 	if err != nil {
 		err = fmt.Errorf("%w; maelraft search stores a schedule with each finding",
 			errors.Unwrap(err))

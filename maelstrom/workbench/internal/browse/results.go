@@ -20,7 +20,7 @@ const (
 	resultsJSON = resultfile.Name // of maelraft
 	resultsEDN  = "results.edn"   // of Jepsen
 	// maxResultBytes limits how much of a file of results is in memory at a time.
-	maxResultBytes = 256 << 20
+	maxResultBytes = resultfile.MaxMiB << 20
 )
 
 // The verdicts that the list shows.

@@ -3,12 +3,12 @@ package faultplan
 import (
 	"errors"
 	"fmt"
-	"io"
-	"os"
 	"strings"
 
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
+
+	"maelraft/maelstrom/workbench/internal/safefile"
 )
 
 // Limits of a file.
@@ -19,19 +19,9 @@ const (
 
 // ReadFile returns the text of a plan as UTF-8 whose lines end with LF.
 func ReadFile(path string) (string, error) {
-	file, err := os.Open(path)
+	content, err := safefile.Read(path, maxMiB)
 	if err != nil {
 		return "", errors.Unwrap(err) // the caller names the file
-	}
-	defer func() { _ = file.Close() }() // it is only read
-	// On macOS, /dev/stdin shares the position of the file behind it, which may have been read.
-	_, _ = file.Seek(0, io.SeekStart) // a pipe has no position
-	content, err := io.ReadAll(io.LimitReader(file, maxMiB<<20+1))
-	if err != nil {
-		return "", errors.Unwrap(err)
-	}
-	if len(content) > maxMiB<<20 {
-		return "", fmt.Errorf("the file is larger than %d MiB; use a shorter plan", maxMiB)
 	}
 	content, _, err = transform.Bytes(unicode.BOMOverride(transform.Nop), content)
 	if err != nil {

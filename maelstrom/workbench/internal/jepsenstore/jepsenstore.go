@@ -6,12 +6,11 @@ import (
 	"bufio"
 	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
 	"sync"
 
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/history"
+	"maelraft/maelstrom/workbench/internal/safefile"
 	"maelraft/maelstrom/workbench/network"
 )
 
@@ -58,7 +57,7 @@ func Write(dir string, r Run) error {
 	failures := make(chan error, len(files))
 	for name, write := range files {
 		wg.Go(func() {
-			if err := writeFile(filepath.Join(dir, name), r, write); err != nil {
+			if err := writeFile(dir, name, r, write); err != nil {
 				failures <- fmt.Errorf("%s: %w", name, err)
 			}
 		})
@@ -72,8 +71,8 @@ func Write(dir string, r Run) error {
 	return all
 }
 
-func writeFile(path string, r Run, write func(*bufio.Writer, Run) error) error {
-	file, err := os.Create(path)
+func writeFile(dir, name string, r Run, write func(*bufio.Writer, Run) error) error {
+	file, err := safefile.Create(dir, name)
 	if err != nil {
 		return err
 	}

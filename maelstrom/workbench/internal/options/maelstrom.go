@@ -3,12 +3,12 @@ package options
 import (
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 
 	"maelraft/maelstrom/cli"
 	"maelraft/maelstrom/workbench/faults"
+	"maelraft/maelstrom/workbench/internal/safefile"
 	"maelraft/maelstrom/workbench/members"
 	"maelraft/maelstrom/workbench/protocol"
 )
@@ -113,6 +113,9 @@ func maelstromFaults(list string) (string, error) {
 	return strings.Join(members.Without(known, absent), ","), nil
 }
 
+// maxNodesFileMiB limits the file of --nodes-file.
+const maxNodesFileMiB = 1
+
 // nodeNames joins the names from all flags for nodes, in Jepsen's order.
 func (t MaelstromFlags) nodeNames() ([]string, error) {
 	listed := splitList(t.Nodes)
@@ -126,7 +129,7 @@ func (t MaelstromFlags) nodeNames() ([]string, error) {
 	if t.NodesFile == "" {
 		return slices.Concat(listed, t.Node), nil
 	}
-	text, err := os.ReadFile(t.NodesFile)
+	text, err := safefile.Read(t.NodesFile, maxNodesFileMiB)
 	if err != nil {
 		return nil, fmt.Errorf("--nodes-file: %w", err)
 	}

@@ -153,7 +153,7 @@ func (x challengeRunner) latest(c challenge) *store.Result {
 	// The names sort by time.
 	files, _ := filepath.Glob(filepath.Join(x.opts.Store, c.options.Workload, "*", resultfile.Name))
 	for _, file := range slices.Backward(files) {
-		text, err := os.ReadFile(file)
+		text, err := resultfile.Read(file)
 		if err != nil {
 			continue
 		}

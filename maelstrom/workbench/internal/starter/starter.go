@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"maelraft/maelstrom/internal/base/suggest"
+	"maelraft/maelstrom/workbench/internal/safefile"
 )
 
 //go:embed sources/python/node.py sources/go/main.go sources/javascript/node.mjs
@@ -58,9 +59,12 @@ func Find(language string) (Starter, error) {
 		language, suggest.DidYouMean(language, languages()), strings.Join(languages(), ", "))
 }
 
+// maxReadmeMiB limits a README that may be a starter's.
+const maxReadmeMiB = 1
+
 // Locate returns the starter that Write has put into dir, if there is one.
 func Locate(dir string) (Starter, bool) {
-	readme, err := os.ReadFile(filepath.Join(dir, readmeFile))
+	readme, err := safefile.Read(filepath.Join(dir, readmeFile), maxReadmeMiB)
 	if err != nil || !strings.HasPrefix(string(readme), readmeTitle) {
 		return Starter{}, false
 	}

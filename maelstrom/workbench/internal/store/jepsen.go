@@ -3,8 +3,9 @@ package store
 import (
 	"errors"
 	"io"
-	"os"
 	"path/filepath"
+
+	"maelraft/maelstrom/workbench/internal/safefile"
 )
 
 // CreateForJepsen is Create with Jepsen's name and links. It also returns a writer for jepsen.log.
@@ -25,7 +26,7 @@ type appendingFile struct {
 }
 
 func (a appendingFile) Write(text []byte) (n int, err error) {
-	f, err := os.OpenFile(a.dir.File(a.name), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o644)
+	f, err := safefile.Append(a.dir.Path, a.name)
 	if err == nil {
 		n, err = f.Write(text)
 		err = errors.Join(err, f.Close())

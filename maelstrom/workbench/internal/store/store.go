@@ -18,6 +18,7 @@ import (
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/history"
 	"maelraft/maelstrom/workbench/internal/resultfile"
+	"maelraft/maelstrom/workbench/internal/safefile"
 	"maelraft/maelstrom/workbench/internal/wording"
 	"maelraft/maelstrom/workbench/report"
 )
@@ -51,7 +52,7 @@ func (d *Dir) File(name string) string { return filepath.Join(d.Path, name) }
 
 // Write writes a file of the run.
 func (d *Dir) Write(name string, text []byte) {
-	d.Record(name, os.WriteFile(d.File(name), text, 0o644))
+	d.Record(name, safefile.Write(d.Path, name, text))
 }
 
 // Record records the error of writing a file, if there is one.
@@ -138,10 +139,10 @@ func (d *Dir) link(root, name, run string) {
 	}
 }
 
-// replaceLink replaces a symbolic link atomically.
+// replaceLink replaces a symbolic link atomically. Anything else of its name is the user's.
 func replaceLink(path, target string) error {
-	if info, err := os.Lstat(path); err == nil && info.IsDir() {
-		return errors.New("a directory has its name; move or delete that")
+	if info, err := os.Lstat(path); err == nil && info.Mode().Type() != fs.ModeSymlink {
+		return errors.New("a file or directory has its name; move or delete that")
 	}
 	temp := filepath.Join(filepath.Dir(path), ".link-"+rand.Text())
 	if err := os.Symlink(target, temp); err != nil {
@@ -162,7 +163,7 @@ type HistoryWriter struct {
 
 // CreateHistory starts the history of the run.
 func (d *Dir) CreateHistory(h history.Header) (*HistoryWriter, error) {
-	f, err := os.Create(d.File(HistoryFile))
+	f, err := safefile.Create(d.Path, HistoryFile)
 	if err != nil {
 		return nil, err
 	}
@@ -191,7 +192,7 @@ func (d *Dir) WriteResult(story report.Story, r *report.Result, document any) {
 	written(report.PageFile, report.WritePage(d.Path, story))
 	text, err := json.MarshalIndent(document, "", "  ")
 	if err == nil {
-		err = os.WriteFile(d.File(resultfile.Name), append(text, '\n'), 0o644)
+		err = safefile.Write(d.Path, resultfile.Name, append(text, '\n'))
 	}
 	written(resultfile.Name, err)
 }
@@ -199,5 +200,5 @@ func (d *Dir) WriteResult(story report.Story, r *report.Result, document any) {
 // WriteMissed writes the targets of a challenge that were missed, one per line.
 func WriteMissed(dir string, missed []string) error {
 	text := strings.Join(missed, "\n") + "\n"
-	return os.WriteFile(filepath.Join(dir, resultfile.MissedFile), []byte(text), 0o644)
+	return safefile.Write(dir, resultfile.MissedFile, []byte(text))
 }

@@ -50,3 +50,23 @@ func TestStoreNamesAreUnique(t *testing.T) {
 		t.Error(a, b, errA, errB)
 	}
 }
+
+func TestStoreOverwritesNoFileOfTheUser(t *testing.T) {
+	t.Parallel()
+	root := t.TempDir()
+	users := filepath.Join(root, LatestLink)
+	if err := os.WriteFile(users, []byte("mine"), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	d, err := Create(root, "echo")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := os.Symlink(users, d.File(FaultsFile)); err != nil {
+		t.Fatal(err)
+	}
+	d.Write(FaultsFile, nil)
+	if content, err := os.ReadFile(users); string(content) != "mine" || len(d.Errors()) != 2 {
+		t.Errorf("the file has %q (%v), and the errors are %q", content, err, d.Errors())
+	}
+}

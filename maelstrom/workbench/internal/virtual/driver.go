@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"maelraft/maelstrom/workbench/internal/raftmsg"
+	"maelraft/maelstrom/workbench/internal/safefile"
 	"maelraft/maelstrom/workbench/protocol"
 )
 
@@ -61,7 +62,7 @@ type Config struct {
 type Driver struct {
 	ctx       context.Context
 	config    Config
-	dir       string
+	dir       *os.Root // has the nodes' data directories
 	processes map[string]*process
 	stderr    map[string]io.Writer
 	current   *Cluster
@@ -69,9 +70,13 @@ type Driver struct {
 
 // New returns a Driver, which the caller must close. Canceling ctx kills its processes.
 func New(ctx context.Context, config Config) (*Driver, error) {
-	dir, err := os.MkdirTemp("", "maelraft-virtual-")
+	path, err := os.MkdirTemp("", "maelraft-virtual-")
 	if err != nil {
 		return nil, err
+	}
+	dir, err := os.OpenRoot(path)
+	if err != nil {
+		return nil, errors.Join(err, os.Remove(path))
 	}
 	config.Timeout = cmp.Or(config.Timeout, DefaultTimeout)
 	return &Driver{
@@ -83,7 +88,8 @@ func New(ctx context.Context, config Config) (*Driver, error) {
 // Close kills the processes and removes their directories.
 func (d *Driver) Close() {
 	d.stopAll()
-	_ = os.RemoveAll(d.dir) // it is a temporary directory
+	_ = d.dir.Close()
+	_ = os.RemoveAll(d.dir.Name()) // it is a temporary directory; this follows no link
 }
 
 // Start starts a cluster with empty disks, at time 0. The previous cluster can then execute no more
@@ -204,13 +210,11 @@ func (d *Driver) emptyDisk(node string) error {
 	if !d.hasDisks() {
 		return nil
 	}
-	dir := filepath.Join(d.dir, node)
-	entries, err := os.ReadDir(dir)
-	if os.IsNotExist(err) {
-		return os.Mkdir(dir, 0o700)
-	}
-	for _, e := range entries { // the directory stays, because a process may have it open
-		err = cmp.Or(err, os.RemoveAll(filepath.Join(dir, e.Name())))
+	err := safefile.Empty(d.dir, node)
+	if errors.Is(err, safefile.ErrReplaced) {
+		return nodeError(ReplacedDisk, node, "has replaced its data directory with a link or a "+
+			"file. The bench must empty the directory between clusters, and deletes nothing "+
+			"behind a link: keep the data in the directory itself.")
 	}
 	return err
 }
@@ -225,7 +229,7 @@ func (d *Driver) launch(node string) error {
 		command = append([]string{d.config.Bin}, d.config.Args...)
 	}
 	if d.hasDisks() {
-		command = append(command, d.config.DataFlag, filepath.Join(d.dir, node))
+		command = append(command, d.config.DataFlag, filepath.Join(d.dir.Name(), node))
 	}
 	if _, known := d.stderr[node]; !known && d.config.Stderr != nil {
 		d.stderr[node] = d.config.Stderr(node)

@@ -17,6 +17,7 @@ const (
 	OutOfTurn        Problem = "out-of-turn"
 	BadOutput        Problem = "bad-output" // an invalid line, or output without end
 	StuckTimer       Problem = "stuck-timer"
+	ReplacedDisk     Problem = "replaced-disk"
 	Hung             Problem = "hung"
 	Exited           Problem = "exited" // during the first init; a later exit is a Finding
 )
