@@ -1,68 +1,59 @@
 package history
 
 import (
-	"bytes"
 	"encoding/json"
 	"maps"
 	"slices"
-	"strings"
+	"sort"
 	"time"
-
-	"maelraft/maelstrom/workbench/internal/faultplan"
 )
 
-// This file derives faults from notes, for the explanations of anomalies. A note "start-X" starts
-// the fault X, and "stop-X" ends it.
-
-// BeginsFault reports whether the note records the start of a fault.
-func (n Note) BeginsFault() bool { return strings.HasPrefix(n.F, "start") }
-
-// faultID pairs the start of a fault with its end. Faults of one name overlap only in a plan, and
-// their notes then have its line.
-type faultID struct {
-	name string
-	Line int
-}
-
-func (n Note) faultID() faultID {
-	name := strings.TrimPrefix(strings.TrimPrefix(n.F, "start"), "stop")
-	id := faultID{name: strings.TrimPrefix(name, "-")}
-	if bytes.Contains(n.Value, []byte(`"line"`)) { // Calm may run once for each operation
-		_ = json.Unmarshal(n.Value, &id) // any other value leaves the line 0
-	}
-	return id
-}
+// This file answers questions about faults, for the explanations of anomalies.
 
 // Calm reports whether no fault was active at the given moment and none started within span after
 // it.
 func (h *History) Calm(at Moment, span time.Duration) bool {
-	active := map[faultID]bool{}
-	for _, n := range h.Notes {
-		if n.Index > at.Index && (len(active) > 0 || n.Time > at.Time+span) {
-			break
-		}
-		if strings.HasPrefix(n.F, "stop") {
-			delete(active, n.faultID())
-		} else if n.BeginsFault() {
-			active[n.faultID()] = true
-		}
+	t := h.faults()
+	if t.active.overlap(at.Index, at.Index) {
+		return false
 	}
-	return len(active) == 0
+	next := sort.Search(len(t.starts), func(i int) bool { return t.starts[i].Index > at.Index })
+	return next == len(t.starts) || t.starts[next].Time > at.Time+span
+}
+
+// HaltsNodesDuring reports whether any node was killed or paused during an operation.
+func (h *History) HaltsNodesDuring(op *Op) bool {
+	return h.faults().halted.overlap(op.Invoked.Index, op.Returned.Index)
+}
+
+// overlap reports whether any span has one of the indexes from first to last.
+func (s spans) overlap(first, last int) bool {
+	i := sort.Search(len(s), func(i int) bool { return s[i].to > first })
+	return i < len(s) && s[i].from <= last
+}
+
+// Kill is a fault in which nodes have lost their volatile state.
+type Kill struct {
+	Moment
+	Fault string // a kill, a power cut or a wipe, by its name in a plan
+	Nodes []string
+}
+
+// AllKills returns the kills of any node, in order. The caller must not change them.
+func (h *History) AllKills() []Kill { return h.faults().kills }
+
+// KillAt returns the kill at a moment, or the zero Kill.
+func (h *History) KillAt(at Moment) Kill {
+	kills := h.AllKills()
+	i, found := sort.Find(len(kills), func(i int) int { return at.Index - kills[i].Index })
+	if !found {
+		return Kill{}
+	}
+	return kills[i]
 }
 
 // Kills returns the moments at which a node was killed and lost its volatile state.
-func (h *History) Kills(node string) (all []Moment) {
-	for _, n := range h.Notes {
-		var hit struct{ Nodes []string }
-		fault, starts := strings.CutPrefix(n.F, "start-")
-		isKill := starts && faultplan.Kills(fault)
-		if isKill && json.Unmarshal(n.Value, &hit) == nil &&
-			slices.Contains(hit.Nodes, node) {
-			all = append(all, n.Moment)
-		}
-	}
-	return all
-}
+func (h *History) Kills(node string) []Moment { return slices.Clone(h.faults().killsOf[node]) }
 
 // Lives groups operations by the run of the node that they were sent to. A run is one process,
 // from its start until it is killed. Either run may have served an operation that succeeded across
@@ -92,20 +83,12 @@ func (h *History) Lives(ops []*Op) (runs [][]int) {
 
 // Apart returns the nodes that were partitioned from node at the given moment, in either direction.
 func (h *History) Apart(node string, at Moment) []string {
-	grudges := map[faultID]map[string][]string{}
-	for _, n := range h.Notes {
-		if n.Index > at.Index {
-			break
-		}
-		if strings.HasPrefix(n.F, "stop-") {
-			delete(grudges, n.faultID())
-		} else if g := n.grudge(); g != nil {
-			grudges[n.faultID()] = g
-		}
-	}
 	apart := map[string]bool{}
-	for _, grudge := range grudges {
-		for receiver, senders := range grudge {
+	for _, p := range h.faults().partitions {
+		if at.Index < p.from || p.to <= at.Index {
+			continue
+		}
+		for receiver, senders := range p.grudge {
 			for _, other := range senders {
 				if receiver == node {
 					apart[other] = true
@@ -116,21 +99,6 @@ func (h *History) Apart(node string, at Moment) []string {
 		}
 	}
 	return sortNodes(maps.Keys(apart))
-}
-
-// grudge returns the partition that the note describes, or nil: for each node, the nodes whose
-// messages it does not receive.
-func (n Note) grudge() map[string][]string {
-	var ours struct{ Grudge map[string][]string }
-	if json.Unmarshal(n.Value, &ours) == nil {
-		return ours.Grudge
-	}
-	var parts []json.RawMessage // Maelstrom writes ["isolated", {"n0": ["n1"], "n1": ["n0"]}]
-	var grudge map[string][]string
-	if json.Unmarshal(n.Value, &parts) == nil && len(parts) == 2 {
-		_ = json.Unmarshal(parts[1], &grudge) // any other value leaves grudge nil
-	}
-	return grudge
 }
 
 // Talk is the name of a note that follows the last operation. It lists, for each node, the nodes to

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"iter"
 	"slices"
+	"sort"
 )
 
 // Ranges is a set of integers, stored as sorted ranges that neither overlap nor touch. Any run of
@@ -69,6 +70,20 @@ func (r Ranges) Plus(other Ranges) Ranges {
 	return all
 }
 
+// Add adds the elements of other to r, in place. Its cost depends only on the ranges of r from the
+// smallest new element on, so a set can grow at its end in many small steps.
+func (r *Ranges) Add(other Ranges) {
+	if len(other) > 0 {
+		i := r.firstReaching(other[0].From - 1) // a range that touches it must be merged
+		*r = append((*r)[:i], (*r)[i:].Plus(other)...)
+	}
+}
+
+// firstReaching returns the index of the first range that ends at n or later, or len(r).
+func (r Ranges) firstReaching(n int) int {
+	return sort.Search(len(r), func(i int) bool { return r[i].To >= n })
+}
+
 // And returns the intersection of two sets.
 func (r Ranges) And(other Ranges) Ranges { return r.Minus(r.Minus(other)) }
 
@@ -76,9 +91,7 @@ func (r Ranges) And(other Ranges) Ranges { return r.Minus(r.Minus(other)) }
 func (r Ranges) Minus(other Ranges) Ranges {
 	var left Ranges
 	for _, part := range r {
-		for len(other) > 0 && other[0].To < part.From {
-			other = other[1:]
-		}
+		other = other[other.firstReaching(part.From):]
 		for _, hole := range other {
 			if hole.From > part.To {
 				break
@@ -100,16 +113,8 @@ func (r Ranges) Minus(other Ranges) Ranges {
 
 // Has reports whether n is in the set.
 func (r Ranges) Has(n int) bool {
-	_, found := slices.BinarySearchFunc(r, n, func(part Range, n int) int {
-		switch {
-		case part.To < n:
-			return -1
-		case part.From > n:
-			return 1
-		}
-		return 0
-	})
-	return found
+	i := r.firstReaching(n)
+	return i < len(r) && r[i].From <= n
 }
 
 // First returns a set with only the smallest element, or nil if r is empty.

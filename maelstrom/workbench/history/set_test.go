@@ -62,6 +62,9 @@ func TestRangesAddAndSubtract(t *testing.T) {
 				t.Fatalf("%v and %v: %v, %v, %v", left, right, plus, minus, and)
 			}
 		}
+		if left.Add(right); !slices.Equal(left, plus) {
+			t.Fatalf("adding %v gives %v, want %v", right, left, plus)
+		}
 		for i, part := range plus {
 			if i > 0 && plus[i-1].To+1 >= part.From {
 				t.Fatalf("%v has no gap", plus)

@@ -61,22 +61,22 @@ func (s *strict) report(
 // growing is a set that grows in the course of a history.
 type growing struct {
 	all  history.Ranges
+	size int      // of all
 	next []growth // in order
 }
 
 type growth struct{ at, element int }
 
 // before returns the content of the set before the event with index at. Successive calls must not
-// decrease at.
+// decrease at, and each overwrites the previous result.
 func (g *growing) before(at int) history.Ranges {
 	var added []int
 	for len(g.next) > 0 && g.next[0].at < at {
 		added, g.next = append(added, g.next[0].element), g.next[1:]
 	}
-	if added != nil {
-		more, _ := history.NewRanges(added...)
-		g.all = g.all.Plus(more)
-	}
+	more, _ := history.NewRanges(added...)
+	g.size += more.Minus(g.all).Len()
+	g.all.Add(more)
 	return g.all
 }
 
@@ -102,9 +102,7 @@ func (s *strict) checkContents() {
 		for element := range fresh.All() {
 			s.firstRead[element] = r
 		}
-		if len(fresh) > 0 {
-			s.read = s.read.Plus(fresh)
-		}
+		s.read.Add(fresh)
 	}
 }
 
@@ -127,7 +125,8 @@ func (s *strict) checkRead(r Read, given history.Ranges, old *reported) {
 				r.Node, s.noun, e, ms(r.Returned))},
 		}
 	})
-	old.phantoms, old.duplicates = old.phantoms.Plus(phantoms), old.duplicates.Plus(duplicates)
+	old.phantoms.Add(phantoms)
+	old.duplicates.Add(duplicates)
 }
 
 // asText returns a hint if a non-integer element is an added number in quotes. This mistake is

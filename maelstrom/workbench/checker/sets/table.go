@@ -77,7 +77,7 @@ func (s *strict) chart() *checker.Chart {
 		given := known.before(r.Invoked.Index)
 		if i := slices.Index(s.Nodes, r.Node); i >= 0 {
 			lines[i].Name = r.Node
-			lines[i].Add(r.Invoked.Time, float64(given.Minus(r.Elements).Len()))
+			lines[i].Add(r.Invoked.Time, float64(known.size-r.Elements.And(given).Len()))
 		}
 	}
 	return &checker.Chart{

@@ -1,9 +1,9 @@
 package diagnosis
 
 import (
+	"cmp"
 	"errors"
 	"slices"
-	"strings"
 
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/history"
@@ -26,36 +26,39 @@ const (
 		"get them back before it serves or votes."
 )
 
-// faultOf returns the name of the fault that has caused a kill.
-func faultOf(h *history.History, kill history.Moment) string {
-	note := find(h.Notes, func(n history.Note) bool { return n.Moment == kill })
-	return strings.TrimPrefix(note.F, "start-")
-}
-
 // blameDisk returns the last wipe among some kills, or else the first power cut that has lost
 // unsynced data, with its advice. It returns the zero explanation if there is neither.
 func (r *run) blameDisk(kills []history.Moment) explanation {
 	for _, kill := range slices.Backward(kills) {
-		if faultOf(r.History, kill) == faultplan.Wipe {
+		if r.KillAt(kill).Fault == faultplan.Wipe {
 			return explanation{kill: &kill, advice: adviceWipe}
 		}
 	}
+	var lossy []history.Moment
+	for _, node := range r.Nodes {
+		lossy = append(lossy, r.lossyCuts(node)...)
+	}
+	byIndex := func(a, b history.Moment) int { return cmp.Compare(a.Index, b.Index) }
+	slices.SortFunc(lossy, byIndex)
 	for _, kill := range kills {
-		hasLost := func(node string) bool { return r.hasLostUnsynced(node, kill) }
-		if slices.ContainsFunc(r.Nodes, hasLost) {
+		if _, hasLost := slices.BinarySearchFunc(lossy, kill, byIndex); hasLost {
 			return explanation{kill: &kill, advice: adviceSync}
 		}
 	}
 	return explanation{}
 }
 
-// hasLostUnsynced reports whether a kill is a power cut in which a node has lost data.
-func (r *run) hasLostUnsynced(node string, kill history.Moment) bool {
+// lossyCuts returns the power cuts in which a node has lost unsynced data.
+func (r *run) lossyCuts(node string) (lossy []history.Moment) {
 	cuts := where(r.Kills(node), func(m history.Moment) bool {
-		return faultOf(r.History, m) == faultplan.PowerCut
+		return r.KillAt(m).Fault == faultplan.PowerCut
 	})
-	i, hasLost := slices.Index(cuts, kill), r.result.Faults.Disks.HasLost[node]
-	return 0 <= i && i < len(hasLost) && hasLost[i]
+	for i, hasLost := range r.result.Faults.Disks.HasLost[node] {
+		if hasLost && i < len(cuts) {
+			lossy = append(lossy, cuts[i])
+		}
+	}
+	return lossy
 }
 
 // failedRecovery finds a node that has crashed while it loaded what a power cut had left.
@@ -68,7 +71,7 @@ func failedRecovery(r *run, f report.Finding) explanation {
 	hasRecovered := slices.ContainsFunc(r.Ops, func(op *history.Op) bool {
 		return op.Node == crash.Node && op.Invoked.Index > kill.Index && op.Served()
 	})
-	if hasRecovered || !r.hasLostUnsynced(crash.Node, kill) {
+	if hasRecovered || !slices.Contains(r.lossyCuts(crash.Node), kill) {
 		return explanation{}
 	}
 	return explanation{advice: adviceRecover, atAnySpeed: true}

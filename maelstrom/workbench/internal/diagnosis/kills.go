@@ -17,10 +17,10 @@ import (
 // only the rules in restarts.go blame one.
 
 // NameKills returns a finding whose text also names the kills between its operations. It is for a
-// history without a result to Explain.
+// history without a result to Explain, and does not say who killed: any tool may have written it.
 func NameKills(h *history.History, f report.Finding) report.Finding {
 	if f.Anomaly != nil {
-		addKill(&f, killSentence(h, *f.Anomaly, nil))
+		addKill(&f, killSentenceWith(passiveKillLine, h, *f.Anomaly, nil))
 	}
 	return f
 }
@@ -37,6 +37,13 @@ func addKill(f *report.Finding, sentence string) {
 // killSentence names the kills that concern an anomaly, or returns "" if there are none. It names
 // one, which a rule may have chosen, and counts them all.
 func killSentence(h *history.History, a checker.Anomaly, chosen *history.Moment) string {
+	return killSentenceWith(killLine, h, a, chosen)
+}
+
+// killSentenceWith is killSentence with a choice of words for the kill.
+func killSentenceWith(
+	word func(history.Kill) string, h *history.History, a checker.Anomaly, chosen *history.Moment,
+) string {
 	kills, when := killsOf(h, a)
 	if chosen != nil && !slices.Contains(kills, *chosen) {
 		kills, when = []history.Moment{*chosen}, "Earlier"
@@ -45,7 +52,7 @@ func killSentence(h *history.History, a checker.Anomaly, chosen *history.Moment)
 		return ""
 	}
 	kill := *cmp.Or(chosen, nearestKill(h, a, kills))
-	text := fmt.Sprintf("%s, %s", when, killLine(h, kill, killedAt(h, kill)...))
+	text := fmt.Sprintf("%s, %s", when, word(h.KillAt(kill)))
 	if len(kills) > 1 {
 		text += fmt.Sprintf(" (one of %d kills)", len(kills))
 	}
@@ -55,10 +62,10 @@ func killSentence(h *history.History, a checker.Anomaly, chosen *history.Moment)
 // nearestKill returns the first of some kills that has hit the node of an anomaly's operation, or
 // else the first of all.
 func nearestKill(h *history.History, a checker.Anomaly, kills []history.Moment) *history.Moment {
+	involved := nodesOf(a.Ops)
+	isInvolved := func(node string) bool { return slices.Contains(involved, node) }
 	i := slices.IndexFunc(kills, func(kill history.Moment) bool {
-		killed := killedAt(h, kill)
-		isHit := func(op *history.Op) bool { return slices.Contains(killed, op.Node) }
-		return slices.ContainsFunc(a.Ops, isHit)
+		return slices.ContainsFunc(h.KillAt(kill).Nodes, isInvolved)
 	})
 	return &kills[max(i, 0)]
 }
@@ -122,24 +129,33 @@ func restsOnFinalReads(h *history.History, a checker.Anomaly) bool {
 
 // killsWithin returns the kills of any node between two indexes of the history, in order.
 func killsWithin(h *history.History, from, to int) (all []history.Moment) {
-	for _, node := range h.Nodes {
-		all = append(all, where(h.Kills(node), func(kill history.Moment) bool {
-			return from < kill.Index && kill.Index < to
-		})...)
+	for _, kill := range h.AllKills() {
+		if from < kill.Index && kill.Index < to {
+			all = append(all, kill.Moment)
+		}
 	}
-	slices.SortFunc(all, func(a, b history.Moment) int { return cmp.Compare(a.Index, b.Index) })
-	return slices.Compact(all)
+	return all
 }
 
-// killedAt returns the nodes that a kill has hit.
-func killedAt(h *history.History, kill history.Moment) []string {
-	return where(h.Nodes, func(node string) bool { return slices.Contains(h.Kills(node), kill) })
+// killVerbs says what each kind of kill does.
+var killVerbs = map[string]struct{ active, passive string }{
+	faultplan.Kill:     {"killed", "killed"},
+	faultplan.PowerCut: {"cut the power of", "cut off from power"},
+	faultplan.Wipe:     {"wiped", "wiped"},
 }
 
-// killVerbs says what the faults do that are more than a kill.
-var killVerbs = map[string]string{faultplan.PowerCut: "cut the power of", faultplan.Wipe: "wiped"}
+// killLine describes a kill of the test that the bench has just run.
+func killLine(k history.Kill) string {
+	verb := killVerbs[k.Fault].active
+	return fmt.Sprintf("the bench %s %s at %s", verb, listNodes(k.Nodes), seconds(k.Time))
+}
 
-func killLine(h *history.History, kill history.Moment, nodes ...string) string {
-	verb := cmp.Or(killVerbs[faultOf(h, kill)], "killed")
-	return fmt.Sprintf("the bench %s %s at %s", verb, listNodes(nodes), seconds(kill.Time))
+// passiveKillLine describes a kill in a history that the bench only reads.
+func passiveKillLine(k history.Kill) string {
+	was := "was"
+	if len(k.Nodes) > 1 {
+		was = "were"
+	}
+	verb := killVerbs[k.Fault].passive
+	return fmt.Sprintf("%s %s %s at %s", listNodes(k.Nodes), was, verb, seconds(k.Time))
 }

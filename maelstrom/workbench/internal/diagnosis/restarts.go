@@ -59,11 +59,9 @@ func (r *run) blameRestart(kills []history.Moment, remedy string) explanation {
 // failedBeforeKills reports whether an anomaly precedes every kill. Its cause is not a restart, and
 // may explain the later anomalies too.
 func (r *run) failedBeforeKills() bool {
+	kills := r.AllKills()
 	precedesKills := func(op *history.Op) bool {
-		return every(r.Nodes, func(node string) bool {
-			kills := r.Kills(node)
-			return len(kills) == 0 || op.Returned.Index < kills[0].Index
-		})
+		return len(kills) == 0 || op.Returned.Index < kills[0].Index
 	}
 	return slices.ContainsFunc(r.result.Checked.Strict.Anomalies, func(a checker.Anomaly) bool {
 		if slices.Contains(missingAtEnd, a.Name) {
@@ -210,7 +208,7 @@ func (r *run) lostWithMajority(kills []history.Moment) explanation {
 		return explanation{}
 	}
 	for _, kill := range kills {
-		hit := killedAt(r.History, kill)
+		hit := r.KillAt(kill).Nodes
 		if 2*len(hit) > len(r.Nodes) && !r.traffic().usesServices() {
 			e := explanation{kill: &kill}
 			if r.storage == UnknownStorage && !r.outlives(kill, hit) {

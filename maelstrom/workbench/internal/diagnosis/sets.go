@@ -194,7 +194,9 @@ func (r *run) receivedButMissing(received *message) explanation {
 	e := explanation{evidence: lines(received, received.reply)}
 	isLater := func(kill history.Moment) bool { return kill.Time > received.End }
 	if kills := where(r.Kills(node), isLater); len(kills) > 0 {
-		e.evidence = slices.Insert(e.evidence, 0, killLine(r.History, kills[0], node))
+		kill := r.KillAt(kills[0])
+		kill.Nodes = []string{node}
+		e.evidence = slices.Insert(e.evidence, 0, killLine(kill))
 	}
 	return e
 }

@@ -4,14 +4,10 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
-
-	"github.com/tidwall/gjson"
 
 	"maelraft/maelstrom/internal/base/printable"
 	"maelraft/maelstrom/workbench/history"
-	"maelraft/maelstrom/workbench/internal/faultplan"
 )
 
 // This file explains operations that timed out.
@@ -22,29 +18,10 @@ func (r *run) timedOut(op *history.Op) *message {
 	t := r.traffic()
 	request := t.lastRequest(op)
 	if op.Code != history.Timeout || !t.complete || request == nil || !request.delivered() ||
-		r.haltsNodesDuring(op) {
+		r.HaltsNodesDuring(op) {
 		return nil
 	}
 	return request
-}
-
-// haltsNodesDuring reports whether the nemesis had killed or paused a node during an operation.
-func (r *run) haltsNodesDuring(op *history.Op) bool {
-	halted := map[string]bool{}
-	for _, n := range r.Notes {
-		if n.Index > op.Returned.Index {
-			break
-		}
-		line := gjson.GetBytes(n.Value, "line").Raw // a plan can overlap faults of one name
-		switch step, fault, _ := strings.Cut(n.F, "-"); {
-		case !faultplan.Kills(fault) && fault != faultplan.Pause:
-		case step == "start":
-			halted[fault+line] = true
-		case n.Index < op.Invoked.Index:
-			delete(halted, fault+line)
-		}
-	}
-	return len(halted) > 0
 }
 
 // isCutOff reports whether the network has dropped a request or its reply.

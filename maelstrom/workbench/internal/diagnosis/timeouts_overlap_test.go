@@ -14,7 +14,7 @@ func TestEndOfOnePauseLeavesAnother(t *testing.T) {
 		{F: "stop-pause", Value: []byte(`{"line":2}`)},
 	}}}
 	later := history.Moment{Index: 5}
-	if !r.haltsNodesDuring(&history.Op{Invoked: later, Returned: later}) {
+	if !r.HaltsNodesDuring(&history.Op{Invoked: later, Returned: later}) {
 		t.Error("the first pause is forgotten")
 	}
 }

@@ -103,7 +103,11 @@ func findDuplicates(h *history.History, ops []*history.Op, ids []string) checker
 	r := checker.Reading{Verdict: checker.Valid}
 	for i, id := range ids {
 		if same := byID[id]; len(same) > 1 && same[0] == ops[i] {
-			r.Add(checker.Anomaly{Name: Duplicate, Story: describe(h, id, same), Ops: same})
+			a := checker.Anomaly{Name: Duplicate, Ops: same}
+			if len(r.Anomalies) < checker.MaxExamples { // the others are only counted
+				a.Story = describe(h, id, same)
+			}
+			r.Add(a)
 		}
 	}
 	return r
