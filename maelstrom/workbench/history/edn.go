@@ -251,8 +251,7 @@ func (d *ednReader) pairs(depth int) error {
 
 // quote appends s as a JSON string.
 func (d *ednReader) quote(s string) {
-	text, _ := json.Marshal(s) // strings always marshal
-	d.json = append(d.json, text...)
+	d.json = append(d.json, marshal(s)...)
 }
 
 // str translates the rest of a string. EDN has the same escapes as JSON, but also allows raw line

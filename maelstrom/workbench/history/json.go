@@ -20,8 +20,7 @@ func Canonical(text json.RawMessage) string {
 	if d.Decode(&value) != nil {
 		return string(text)
 	}
-	out, _ := json.Marshal(normalizeNumbers(value)) // cannot fail: value was decoded from JSON
-	return string(out)
+	return string(marshal(normalizeNumbers(value)))
 }
 
 // compact returns a value without white space, and with one spelling of each string. The

@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"github.com/tidwall/gjson"
+
+	"maelraft/maelstrom/internal/base/jsonl"
 )
 
 // This file decodes the value of an event into its operation, or refuses it.
@@ -69,6 +71,7 @@ func (r *Reader) decode(e lineEvent, target any) error {
 	if set, ok := target.(*Compact); ok && !r.hasHeader {
 		target = (*Set)(set) // only the bench writes sets as ranges
 	}
+	e.Value = jsonl.Unescape(e.Value) // findings quote it
 	if r.Workload == "kafka" {
 		e.Value = r.withCanonicalMessages(e)
 	}

@@ -68,6 +68,7 @@ func (c *Client) Call(ctx context.Context, kind string, request, wanted Fields) 
 	if err != nil {
 		return err
 	}
+	reply = jsonl.Unescape(reply) // findings quote it
 	c.lastReply = reply
 	return c.read(reply, kind, wanted)
 }

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"maelraft/maelstrom/internal/base/jsonl"
 )
 
 // Codes of Maelstrom's errors.
@@ -99,7 +101,7 @@ type answer struct {
 func (a answer) reply(r request) []byte {
 	body := fields{"type": a.kind, "in_reply_to": r.value("msg_id")}
 	maps.Copy(body, a.fields)
-	text, err := json.Marshal(body)
+	text, err := jsonl.Marshal(body)
 	if err != nil {
 		panic("an answer cannot be written as JSON: " + err.Error())
 	}
