@@ -2,6 +2,7 @@ package history
 
 import (
 	"bufio"
+	"errors"
 	"io"
 	"regexp"
 	"slices"
@@ -37,6 +38,9 @@ func ReadTestOptions(log io.Reader) (TestOptions, error) {
 	lines.Buffer(nil, MaxEventBytes)
 	for t.part != afterTestMap && lines.Scan() {
 		t.addLine(lines.Text())
+	}
+	if errors.Is(lines.Err(), bufio.ErrTooLong) {
+		return t.options, errLineTooLong
 	}
 	return t.options, lines.Err()
 }

@@ -32,6 +32,7 @@ func checkText(t *testing.T, history []byte) (r Result, allocated uint64) {
 // of the process, so no test of this package may be parallel.
 func TestWorkGrowsWithTheHistory(t *testing.T) {
 	const operations, faults, mostGrowth = 120, 30, 12
+	verdicts := map[bug]checker.Verdict{noBug: checker.Valid, stale: checker.Invalid}
 	for i, workload := range options.Workloads {
 		for j, b := range bugs {
 			s := shape{workload, b, (i+j)%2 == 1, operations, faults, 30}
@@ -41,7 +42,7 @@ func TestWorkGrowsWithTheHistory(t *testing.T) {
 			if many > mostGrowth*few {
 				t.Errorf("%+v takes %d bytes, and a tenth of it %d", s, many, few)
 			}
-			if b == noBug && r.Verdict != checker.Valid || b == stale && r.Verdict != checker.Invalid {
+			if want, isKnown := verdicts[b]; isKnown && r.Verdict != want {
 				t.Errorf("%+v is %s: %s", s, r.Verdict, r.Reasons)
 			}
 		}

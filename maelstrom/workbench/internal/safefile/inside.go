@@ -32,7 +32,8 @@ func open(dir, name string, flag int) (*os.File, error) {
 	defer func() { _ = root.Close() }() // its files stay open
 	file, err := root.OpenFile(name, os.O_WRONLY|os.O_CREATE|flag, 0o644)
 	if err != nil { // its path lacks dir
-		return nil, &fs.PathError{Op: "open", Path: filepath.Join(dir, name), Err: errors.Unwrap(err)}
+		path := filepath.Join(dir, name)
+		return nil, &fs.PathError{Op: "open", Path: path, Err: errors.Unwrap(err)}
 	}
 	return file, nil
 }

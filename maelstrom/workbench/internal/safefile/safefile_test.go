@@ -35,8 +35,8 @@ func TestReadStopsAtItsLimit(t *testing.T) {
 	}
 }
 
-// withLinks returns a directory whose entries file, dir and data/dir lead to the user's files. Those
-// must be unchanged at the end of the test.
+// withLinks returns a directory whose entries file, dir and data/dir lead to the user's files.
+// Those must be unchanged at the end of the test.
 func withLinks(t *testing.T) string {
 	t.Helper()
 	own, users := t.TempDir(), t.TempDir()

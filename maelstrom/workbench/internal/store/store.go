@@ -163,7 +163,7 @@ type HistoryWriter struct {
 
 // CreateHistory starts the history of the run.
 func (d *Dir) CreateHistory(h history.Header) (*HistoryWriter, error) {
-	f, err := safefile.Create(d.Path, HistoryFile)
+	f, err := os.Create(d.File(HistoryFile)) // no node has started yet
 	if err != nil {
 		return nil, err
 	}
