@@ -3,12 +3,16 @@ package network
 import (
 	"bufio"
 	"encoding/json"
+	"errors"
+	"fmt"
 	"io"
 	"math"
 	"regexp"
 	"strconv"
 	"strings"
 	"time"
+
+	"maelraft/maelstrom/internal/base/jsonl"
 )
 
 // JournalRecord is a message of messages.jsonl. A message that the network duplicated has several
@@ -20,7 +24,7 @@ type JournalRecord struct {
 	Sent            time.Duration
 	End             time.Duration // when the message was received, dropped or lost
 	Fate            fate
-	Body            string // JSON as the sender wrote it; ReadJournal does not validate it
+	Body            string // the sender's JSON without needless escapes; it is not validated
 	// LostTo is the reason for FateLost. It is "" in virtual time, and in journals up to release 11.
 	LostTo string
 }
@@ -43,13 +47,16 @@ func (s JournalSummary) EndsEarly() bool { return s.Note == "" || s.Skipped > 0 
 // HasGaps reports whether messages are missing before the last one in the file.
 func (s JournalSummary) HasGaps() bool { return s.Omitted > 0 || s.Damaged > 0 }
 
+// maxJournalLine limits a line of a journal. It is twice what a node may print in one line.
+const maxJournalLine = 256 << 20
+
 // ReadJournal calls handle for each message of a journal, in the order of the file. It reads the
 // journals of all releases. Damage is reported in the summary; the error is that of r.
 func ReadJournal(r io.Reader, handle func(JournalRecord)) (JournalSummary, error) {
 	var summary JournalSummary
 	terminated := true // the current line ends with a newline
 	lines := bufio.NewScanner(r)
-	lines.Buffer(make([]byte, JournalBuffer), math.MaxInt)
+	lines.Buffer(make([]byte, JournalBuffer), maxJournalLine)
 	lines.Split(func(data []byte, atEOF bool) (int, []byte, error) {
 		n, line, err := bufio.ScanLines(data, atEOF)
 		terminated = n == 0 || data[n-1] == '\n'
@@ -65,6 +72,9 @@ func ReadJournal(r io.Reader, handle func(JournalRecord)) (JournalSummary, error
 		} else if !summary.parse(lines.Bytes()) {
 			summary.Damaged++
 		}
+	}
+	if errors.Is(lines.Err(), bufio.ErrTooLong) {
+		return summary, fmt.Errorf("a line is longer than %d MiB", maxJournalLine>>20)
 	}
 	return summary, lines.Err()
 }
@@ -108,6 +118,9 @@ func parseRecord(line string) (r JournalRecord, ok bool) {
 		name, value, _ := strings.Cut(rest, `":`) // without a value, the line is refused below
 		if name == "body" {
 			r.Body, ok = strings.CutSuffix(value, "}")
+			if strings.Contains(r.Body, `\u`) { // findings and the player quote it
+				r.Body = string(jsonl.Unescape([]byte(r.Body)))
+			}
 			r.End = max(r.End, r.Sent) // release 1 wrote no time for a lost message
 			return r, ok && r.Src != ""
 		}

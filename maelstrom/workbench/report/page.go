@@ -17,6 +17,7 @@ import (
 
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/figures"
+	"maelraft/maelstrom/workbench/internal/safefile"
 	"maelraft/maelstrom/workbench/internal/transcript"
 	"maelraft/maelstrom/workbench/network"
 )
@@ -172,7 +173,7 @@ const (
 // WritePage writes report.html into dir, and anomaly.html if a checker has visualized an anomaly.
 func WritePage(dir string, s Story) error {
 	if a := s.Result.picture(); a != nil {
-		if err := os.WriteFile(filepath.Join(dir, anomalyFile), []byte(a.Page), 0o644); err != nil {
+		if err := safefile.Write(dir, anomalyFile, []byte(a.Page)); err != nil {
 			return err
 		}
 	}
@@ -180,7 +181,7 @@ func WritePage(dir string, s Story) error {
 		defer f.Close()
 		s.messages = f
 	}
-	out, err := os.Create(filepath.Join(dir, PageFile))
+	out, err := safefile.Create(dir, PageFile)
 	if err != nil {
 		return err
 	}

@@ -35,7 +35,7 @@ type storedRun struct {
 // readStoredRun reads the results in a directory. It returns nil if no test has run there.
 func readStoredRun(dir string) (*storedRun, error) {
 	file := filepath.Join(dir, resultfile.Name)
-	text, err := os.ReadFile(file)
+	text, err := resultfile.Read(file)
 	if errors.Is(err, fs.ErrNotExist) {
 		if _, err := os.Stat(filepath.Join(dir, store.LogsDir)); err != nil {
 			return nil, nil
@@ -64,7 +64,7 @@ func readStoredRun(dir string) (*storedRun, error) {
 
 // addMissedTargets adds the verdict of the run's challenge, if that was not passed.
 func (r *storedRun) addMissedTargets(file string) error {
-	text, err := os.ReadFile(file)
+	text, err := resultfile.Read(file)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}

@@ -145,7 +145,7 @@ func undecidedReason(h *history.History, who string) string {
 	failed := notOK(h.Ops)
 	if len(failed) == 0 {
 		return fmt.Sprintf("%s cannot decide from %s, although none failed; test for longer or "+
-			"at a higher --rate", who, printable.Count(len(h.Ops), "operation", "operations"))
+			"at a higher rate", who, printable.Count(len(h.Ops), "operation", "operations"))
 	}
 	return fmt.Sprintf("%s cannot decide from the %d of %d operations that succeeded: %s",
 		who, len(h.Ops)-len(failed), len(h.Ops),

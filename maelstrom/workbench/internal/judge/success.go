@@ -41,7 +41,7 @@ func noSuccess(e *Evidence) []cause {
 	}
 	c := forOfficial(testRule("no-success"), checker.Invalid, fmt.Sprintf(
 		"no %s operation succeeded (%d tried), which may be chance; test for longer or at a "+
-			"higher --rate", failed[0][0].Entry().F, len(failed[0])))
+			"higher rate", failed[0][0].Entry().F, len(failed[0])))
 	c.Strict = checker.Unknown
 	return []cause{c}
 }

@@ -46,6 +46,7 @@ func (c *checker) recordCommit(r *reign, m *message) {
 		return
 	}
 	r.commit = claim{position{m.LeaderCommit.N, term}, r.term, m}
+	c.addCommitter(r)
 	if r.commit.index > c.commit.index {
 		c.commit = r.commit
 	}
@@ -54,6 +55,20 @@ func (c *checker) recordCommit(r *reign, m *message) {
 			c.checkCompleteness(other, r.commit, m)
 		}
 	}
+}
+
+// addCommitter adds a leader to committers. A new leader is thus compared with few commits, and not
+// with those of all terms.
+func (c *checker) addCommitter(r *reign) {
+	for len(c.committers) > 0 {
+		last := c.committers[len(c.committers)-1]
+		if last.term > r.term || !c.tree.has(r.commit.position, last.commit.position) {
+			break
+		}
+		c.committers = c.committers[:len(c.committers)-1]
+	}
+	c.committers = append(c.committers, r)
+	c.commitTerm = max(c.commitTerm, r.term)
 }
 
 // countDelivery counts a delivered request as if it were acknowledged, for Maelraft only. Its

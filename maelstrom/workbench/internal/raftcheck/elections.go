@@ -146,7 +146,11 @@ func (c *checker) reignOf(n *node, m *message) *reign {
 	} else {
 		c.leaders[m.Term] = r
 	}
-	for _, earlier := range slices.Backward(c.inOrder) {
+	committers := c.committers
+	if r.term <= c.commitTerm { // it need not have the commits that imply the earlier ones
+		committers = c.inOrder
+	}
+	for _, earlier := range slices.Backward(committers) {
 		c.checkCompleteness(r, earlier.commit, m)
 	}
 	return r
