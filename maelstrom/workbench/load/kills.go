@@ -9,7 +9,10 @@ import (
 
 // Killed reports that nodes have been killed. A workload.Retirer learns of that before it draws
 // its next operation. Any goroutine may call Killed.
-func (r *Run) Killed() { r.killed.Store(true) }
+func (r *Run) Killed() {
+	r.killed.Store(true)
+	r.everKilled.Store(true)
+}
 
 // retireAfterKill tells the workload if nodes have been killed since the last call.
 func (r *Run) retireAfterKill() {

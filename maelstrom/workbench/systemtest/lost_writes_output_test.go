@@ -66,28 +66,6 @@ func checkedText(t *testing.T, path ...string) string {
 	return r.Explained.Text
 }
 
-func TestPassWithoutFinalReadsSaysWhatIsNotChecked(t *testing.T) {
-	t.Parallel()
-	pausing := Flags{NemesisPlan: planOf(t, "1s 1.1s pause n1\n")}
-	for name, c := range map[string]struct {
-		workload string
-		options  Flags
-		want     bool
-	}{
-		"kill":           {options.LinKV, Flags{}, true},
-		"final reads":    {options.LinKV, Flags{FinalReads: true}, false},
-		"no kill":        {options.LinKV, pausing, false},
-		"other workload": {"g-set", Flags{}, false},
-	} {
-		m := killedOnce(t, c.workload, forgetsNothing)
-		m.options = m.options.With(c.options)
-		r, text := m.run(t, c.workload)
-		if r.Verdict != checker.Valid || strings.Contains(text, "Add --final-reads") != c.want {
-			t.Errorf("%s: the test is %s, with the remarks %q", name, r.Verdict, r.Remarks())
-		}
-	}
-}
-
 // frozenAfterRestart keeps its registers on disk. After a restart it acknowledges the updates of
 // the old ones without storing them, as if its clock had gone back.
 func frozenAfterRestart(workload string) func(*sketch) {

@@ -81,8 +81,7 @@ func TestLostWriteFailsTheTestAndNamesTheKill(t *testing.T) {
 		for _, forgets := range []amnesia{forgetsEverything, forgetsLastWrite} {
 			t.Run(workload+"/"+string(forgets), func(t *testing.T) {
 				t.Parallel()
-				o := Flags{Workload: workload, FinalReads: workload == options.LinKV}
-				checkLossesAreSeen(t, o, forgets)
+				checkLossesAreSeen(t, Flags{Workload: workload}, forgets)
 			})
 		}
 	}
@@ -93,9 +92,6 @@ func checkLossesAreSeen(t *testing.T, o Flags, forgets amnesia) {
 	seed := testseed.Get(t)
 	for losses := uint64(0); losses < lossSeeds(); seed++ {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
-			if hasRandomKills(seed) && o.Workload == options.LinKV && !o.FinalReads {
-				return // the test may end before a read follows the restart
-			}
 			r, lost := testWithKills(t, o, forgets, seed)
 			if !lost && r.Verdict != "" {
 				return
@@ -107,15 +103,6 @@ func checkLossesAreSeen(t *testing.T, o Flags, forgets amnesia) {
 			if f := r.FirstFinding(); !strings.Contains(f.Text, "the bench killed") {
 				t.Errorf("the finding names no kill: %s", f.Summary())
 			}
-		})
-	}
-}
-
-func TestLostWriteIsReadBackWithoutFinalReads(t *testing.T) {
-	t.Parallel()
-	for _, forgets := range []amnesia{forgetsEverything, forgetsLastWrite} {
-		t.Run(string(forgets), func(t *testing.T) {
-			checkLossesAreSeen(t, Flags{Workload: options.LinKV}, forgets)
 		})
 	}
 }
@@ -133,8 +120,7 @@ func TestDurableNodesPassUnderKills(t *testing.T) {
 			seed := testseed.Get(t) + i
 			t.Run(fmt.Sprint(workload, "/seed ", seed), func(t *testing.T) {
 				t.Parallel()
-				o := Flags{Workload: workload, FinalReads: workload == options.LinKV}
-				r, _ := testWithKills(t, o, forgetsNothing, seed)
+				r, _ := testWithKills(t, Flags{Workload: workload}, forgetsNothing, seed)
 				// Random kills can leave so short a test no time for some type of request.
 				lacksSuccess := func(c report.Cause) bool { return c.Subject.Name == "no-success" }
 				isTooShort := hasRandomKills(seed) && slices.ContainsFunc(r.Causes, lacksSuccess)

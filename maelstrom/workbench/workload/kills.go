@@ -26,3 +26,10 @@ type Observer interface {
 	// goroutine that calls Next.
 	Observe(op *history.Op)
 }
+
+// LossChecker is a workload whose final operations may only serve to find what a kill has
+// destroyed.
+type LossChecker interface {
+	// FinalNeedsKill reports whether the test ends with its load if no node was killed.
+	FinalNeedsKill() bool
+}

@@ -122,7 +122,9 @@ func leastOK(least float64) edit { return func(e *Evidence) { e.Test.Rules.Least
 
 func finals(served, asked int) edit {
 	return func(e *Evidence) {
-		e.Finals = &load.Finals{Served: served, Asked: asked, Unserved: []string{"a read"}}
+		e.Finals = &load.Finals{
+			Served: served, Asked: asked, Unserved: []string{"a read"}, Failed: []string{"n0"},
+		}
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"maelraft/maelstrom/transport"
 	"maelraft/maelstrom/workbench/checker/isolation"
+	"maelraft/maelstrom/workbench/internal/scenario"
 	"maelraft/maelstrom/workbench/internal/spec"
 	"maelraft/maelstrom/workbench/workload"
 	"maelraft/maelstrom/workbench/workload/broadcast"
@@ -106,7 +107,11 @@ func (o Request) newWorkload(threads int) workload.Workload {
 		}
 		return w
 	case LinKV:
-		return linkv.New(max(threads/(2*len(o.nodeNames())), 1), o.opsPerKey(), o.FinalReads)
+		w := linkv.New(max(threads/(2*len(o.nodeNames())), 1), o.opsPerKey(), o.FinalReads)
+		if o.readsAfterKills() {
+			w.ReadAfterKills()
+		}
+		return w
 	case "txn-list-append":
 		return o.withFinals(listappend.New(o.transactions()))
 	case "txn-rw-register":
@@ -115,6 +120,21 @@ func (o Request) newWorkload(threads int) workload.Workload {
 		return uniqueids.New()
 	}
 	return nil
+}
+
+// readsAfterKills reports whether a test of lin-kv ends with reads of every key if it kills a node.
+// Maelstrom has no such reads, and in a test without clients the nodes need not know them. A stage
+// or a lesson of the course demands only what its scenarios name.
+func (o Request) readsAfterKills() bool {
+	if o.MaelstromQuirks || o.Rate == 0 || !o.Kills() {
+		return false
+	}
+	if o.Scenario == "" {
+		return true
+	}
+	selected, _ := o.selectScenarios() // validated
+	hasClients := slices.ContainsFunc(selected, func(s scenario.Scenario) bool { return s.Clients })
+	return hasClients && o.Added.Challenge == "" && !o.Added.IsLesson
 }
 
 // forKills returns the variant of a workload for a test with kills, if this is one. Maelstrom has

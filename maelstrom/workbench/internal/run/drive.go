@@ -9,7 +9,9 @@ import (
 	"maelraft/maelstrom/workbench/clock"
 	"maelraft/maelstrom/workbench/faults"
 	"maelraft/maelstrom/workbench/history"
+	"maelraft/maelstrom/workbench/internal/diagnosis"
 	"maelraft/maelstrom/workbench/internal/observe"
+	"maelraft/maelstrom/workbench/members"
 	"maelraft/maelstrom/workbench/network"
 	"maelraft/maelstrom/workbench/report"
 	"maelraft/maelstrom/workbench/workload"
@@ -87,7 +89,7 @@ func (t *loadTarget) Heal(ctx context.Context) error {
 	if t.processFaults != nil {
 		t.processFaults.Heal(ctx)
 	}
-	t.nemesis.Heal(ctx)
+	t.nemesis.Heal(ctx, t.load.Down...)
 	held := t.Test.Faults.Plan.Lines.Held(t.recorder.Now())
 	clock.Sleep(ctx, held) // nodes cannot converge before
 	return context.Cause(ctx)
@@ -128,14 +130,23 @@ func (b *bench) drive(ctx context.Context) error {
 	if err == nil {
 		b.holdLastCut(ctx)
 	}
-	ends := len(b.workload.Final()) == 0
+	ends := !b.load.HasFinals()
 	if !ends || b.remote != nil {
 		b.net = b.messages()
 	}
 	if err != nil || ends {
 		return err
 	}
-	if b.Test.Load.Settle > 0 {
+	return b.runFinals(ctx)
+}
+
+// runFinals heals the faults and runs the final operations.
+func (b *bench) runFinals(ctx context.Context) error {
+	if b.Test.Load.Workload == "lin-kv" { // any majority can serve it
+		b.load.MayRefuse = true
+		b.load.Down = b.stayingDown()
+		b.out.Doing("Load finished. Healing faults and reading every key ...")
+	} else if b.Test.Load.Settle > 0 {
 		b.out.Doing("Load finished. Healing faults and waiting %v for nodes to converge "+
 			"before the final operations ...", b.Test.Load.Settle)
 	}
@@ -151,6 +162,18 @@ func (b *bench) drive(ctx context.Context) error {
 		}
 	}
 	return err
+}
+
+// stayingDown returns the nodes that are not restarted for the final reads. A plan that kills a
+// minority until the end tests the failover, and nodes without a directory need not survive more.
+func (b *bench) stayingDown() []string {
+	nodes := b.Test.Nodes
+	down := b.nemesis.KilledForGood(b.Test.Faults.Plan.Lines)
+	isMajorityUp := len(nodes.Names)-len(down) >= members.Majority(len(nodes.Names))
+	if nodes.Storage == diagnosis.InDirectories || !isMajorityUp {
+		return nil
+	}
+	return down
 }
 
 // omitsFinalReads reports whether --final-reads would add final reads to the test. A stage of the

@@ -191,7 +191,6 @@ func addRemarks(sum *report.Result, r store.Result) {
 	sum.Faults.Add(r.Faults)
 	sum.Unserved.Add(r.Unserved)
 	sum.NullLists += r.NullLists
-	sum.LacksFinalReads = sum.LacksFinalReads || r.LacksFinalReads
 	sum.LastCut = cmp.Or(r.LastCut, sum.LastCut)
 	sum.MaxOutage = r.MaxOutage
 	sum.Figures.GapWithMajority = max(sum.Figures.GapWithMajority, r.Figures.GapWithMajority)

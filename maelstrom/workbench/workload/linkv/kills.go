@@ -25,7 +25,7 @@ const (
 //     outcome can explain why a key has an older value.
 //   - A kill retires the keys, and a retired key gets no write. It may get a CAS, which shows the
 //     value that it replaces.
-//   - Clients read the retired keys back, because the test may have no final reads.
+//   - Clients read the retired keys back, so that the next kill or repair cannot hide a loss.
 type underKills struct {
 	*Workload
 	drawn   map[int]int // by key, the latest value that has been drawn: 1, 2, 3 and so on

@@ -21,8 +21,9 @@ const values = 5
 type Workload struct {
 	active     []*key
 	perKey     int
-	used       int // keys so far: 0, 1, 2 and so on
-	finalReads bool
+	used       int  // keys so far: 0, 1, 2 and so on
+	finalReads bool // all keys are read at the end
+	afterKills bool // the same, but only if a node was killed
 }
 
 type key struct{ number, operations int }
@@ -147,12 +148,19 @@ func (w *Workload) NextFor(key int, reads bool, draws *rand.Rand) workload.Opera
 // Use records that a key is in use, so that Final reads it and all smaller keys.
 func (w *Workload) Use(key int) { w.used = max(w.used, key+1) }
 
+// ReadAfterKills enables the final reads in case a node is killed.
+func (w *Workload) ReadAfterKills() { w.afterKills = true }
+
+// FinalNeedsKill implements workload.LossChecker.
+func (w *Workload) FinalNeedsKill() bool { return !w.finalReads }
+
 // Final reads every key that was used, if final reads are enabled.
 func (w *Workload) Final() (reads []workload.Operation) {
+	if !w.finalReads && !w.afterKills {
+		return nil
+	}
 	for key := range w.used {
-		if w.finalReads {
-			reads = append(reads, &Read{Pair{Key: key}})
-		}
+		reads = append(reads, &Read{Pair{Key: key}})
 	}
 	return reads
 }
