@@ -56,7 +56,8 @@ func (f *Finals) addUnserved(op *history.Op) {
 
 // HasFinals reports whether Finish has anything to do after the load so far.
 func (r *Run) HasFinals() bool {
-	if w, ok := r.Listener.(workload.LossChecker); ok && w.FinalNeedsKill() && !r.everKilled.Load() {
+	w, checksLosses := r.Listener.(workload.LossChecker)
+	if checksLosses && w.FinalNeedsKill() && !r.everKilled.Load() {
 		return false
 	}
 	return len(r.workload.Final()) > 0

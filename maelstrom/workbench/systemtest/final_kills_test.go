@@ -80,8 +80,9 @@ func TestKillIsFollowedByFinalReads(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
-			o := Flags{NemesisPlan: planOf(t, c.plan), Rate: 100, Concurrency: "30"}.With(c.options)
-			r, _ := mistake{node: restartable(c.restarted), options: o}.run(t, options.LinKV)
+			o := Flags{NemesisPlan: planOf(t, c.plan), Rate: 100, Concurrency: "30"}
+			m := mistake{node: restartable(c.restarted), options: o.With(c.options)}
+			r, _ := m.run(t, options.LinKV)
 			if r.Verdict != c.want || (r.Finals == nil) != (c.serving < 0) {
 				t.Fatalf("the test is %s, with %+v: %q", r.Verdict, r.Finals, r.Reasons)
 			}
@@ -99,16 +100,17 @@ func TestScenarioIsFollowedByFinalReadsIfItKills(t *testing.T) {
 	t.Parallel()
 	for name, want := range map[string]bool{"restart-all": true, "minority-commit": false} {
 		m := mistake{options: Flags{Scenario: name, DataFlag: "--data-dir", TimeLimit: 55}}
-		if r, _ := m.run(t, options.LinKV); r.Verdict != checker.Valid || (r.Finals != nil) != want {
+		r, _ := m.run(t, options.LinKV)
+		if r.Verdict != checker.Valid || (r.Finals != nil) != want {
 			t.Errorf("%s is %s, with %+v: %q", name, r.Verdict, r.Finals, r.Reasons)
 		}
 	}
 }
 
-// withDefaultTimes returns the flags of a test that has only a fault, and a rate that is cheap.
-func withDefaultTimes(fault string, nodes int, seed uint64) Flags {
+// withKills returns the flags of a test with random kills, the default times, and a cheap rate.
+func withKills(nodes int, seed uint64) Flags {
 	return Flags{
-		Nemesis: fault, NodeCount: nodes, Seed: seed, Rate: 20,
+		Nemesis: "kill", NodeCount: nodes, Seed: seed, Rate: 20,
 		TimeLimit: options.Default().TimeLimit,
 	}
 }
@@ -136,7 +138,7 @@ func TestStoreThatLosesItsDataNeverPasses(t *testing.T) {
 			forSeeds(t, 100, func(t *testing.T, seed uint64) {
 				var e *judge.Evidence
 				d := &lossyDisk{forgets: forgetsEverything}
-				m := mistake{node: d.serving(options.LinKV), options: withDefaultTimes("kill", nodes, seed)}
+				m := mistake{node: d.serving(options.LinKV), options: withKills(nodes, seed)}
 				r, _ := m.run(t, options.LinKV, keeping(&e))
 				kills := e.History.Kills("n0")
 				isDestroyed := func(op *history.Op) bool {
@@ -158,7 +160,7 @@ func TestStoreThatLosesItsDataNeverPasses(t *testing.T) {
 func TestCorrectRaftIsNeverInvalidUnderKills(t *testing.T) {
 	t.Parallel()
 	forSeeds(t, 200, func(t *testing.T, seed uint64) {
-		o := withDefaultTimes("kill", 3+2*int(seed%2), seed).With(Flags{DataFlag: "--data-dir"})
+		o := withKills(3+2*int(seed%2), seed).With(Flags{DataFlag: "--data-dir"})
 		r, _ := mistake{options: o}.run(t, options.LinKV)
 		isAboutFinals := func(reason string) bool { return strings.Contains(reason, "final") }
 		if r.Verdict == checker.Invalid || slices.ContainsFunc(r.Reasons, isAboutFinals) {

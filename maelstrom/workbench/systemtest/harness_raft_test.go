@@ -70,6 +70,8 @@ type plainBody struct {
 	NodeIDs   []string     `json:"node_ids,omitempty"`
 	Key       int          `json:"key,omitempty"`
 	Value     int          `json:"value,omitempty"`
+	From      int          `json:"from,omitempty"`
+	To        int          `json:"to,omitempty"`
 	Term      int          `json:"term"`
 	LastIndex int          `json:"last_log_index"`
 	LastTerm  int          `json:"last_log_term"`
@@ -358,10 +360,18 @@ func (r *plainRaft) commitTo(index int) {
 
 func (r *plainRaft) apply(op plainBody) map[string]any {
 	answer := map[string]any{"type": op.Type + "_ok"}
-	if value, exists := r.values[op.Key]; op.Type == "write" {
+	value, exists := r.values[op.Key]
+	switch {
+	case op.Type == "write":
 		r.values[op.Key] = op.Value
-	} else if answer["value"] = value; !exists {
-		answer = map[string]any{"type": "error", "code": 20}
+	case !exists:
+		return map[string]any{"type": "error", "code": 20}
+	case op.Type != "cas":
+		answer["value"] = value
+	case value != op.From:
+		return map[string]any{"type": "error", "code": 22}
+	default:
+		r.values[op.Key] = op.To
 	}
 	return answer
 }

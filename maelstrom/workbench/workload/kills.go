@@ -27,8 +27,7 @@ type Observer interface {
 	Observe(op *history.Op)
 }
 
-// LossChecker is a workload whose final operations may only serve to find what a kill has
-// destroyed.
+// LossChecker is a workload that may need its final operations only to find what a kill has lost.
 type LossChecker interface {
 	// FinalNeedsKill reports whether the test ends with its load if no node was killed.
 	FinalNeedsKill() bool

@@ -119,7 +119,7 @@ func TestOwnNodeSurvivesAWipedMinority(t *testing.T) {
 			}
 			from := 500 + d.IntN(2000)
 			plan := fmt.Sprintf("%dms %dms wipe %s", from, from+oneOf(d, 0, 50, 1000), victims)
-			flags := fmt.Sprintf("%s --rate 100 --final-reads --seed %d", d.flags(), seed)
+			flags := fmt.Sprintf("%s --rate 100 --seed %d", d.flags(), seed)
 			if r, text := playPlan(t, plan, flags); r.Verdict != checker.Valid {
 				t.Errorf("%s; the plan:\n%s\n%s", flags, plan, text)
 			}
@@ -154,7 +154,7 @@ func TestWipesLoseNoWrite(t *testing.T) {
 				add(at+d.IntN(400), 1500, oneOf(d, "partition", "kill"), others...)
 				add(at+300+d.IntN(1000), 100, "kill", wiped)
 			}
-			flags := fmt.Sprintf("%s --redeliver --final-reads --seed %d", d.flags(), seed)
+			flags := fmt.Sprintf("%s --redeliver --seed %d", d.flags(), seed)
 			if r, text := playPlan(t, plan.String(), flags); r.Verdict != checker.Valid {
 				t.Errorf("%s; the plan:\n%s\n%s", flags, &plan, text)
 			}

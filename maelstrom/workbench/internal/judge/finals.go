@@ -33,7 +33,9 @@ func unservedFinals(e *Evidence) []cause {
 	}
 	c := forStrict(testRule("final-operations"), verdict, text)
 	// The other nodes may have failed at first, or have refused what they need not serve.
-	isHarmless := func(o *history.Op) bool { return o.Served() || !slices.Contains(n.Failed, o.Node) }
+	isHarmless := func(o *history.Op) bool {
+		return o.Served() || !slices.Contains(n.Failed, o.Node)
+	}
 	c.Op = mostTelling(slices.DeleteFunc(InPhase(e.History.Ops, history.Final), isHarmless))
 	c.timing = endInTime
 	return []cause{c}
@@ -59,17 +61,24 @@ func (e *Evidence) excuseOfFinals() string {
 	return excuse + "has killed " + who + " without giving them a data directory (see --data-flag)"
 }
 
-// emptiedNodes returns the nodes that have been wiped, or killed without a data directory. The
-// bench cannot tell whether they have got their data back.
+// emptiedNodes returns the nodes that may have lost their data. The bench cannot tell whether they
+// have got it back.
 func (e *Evidence) emptiedNodes() (emptied []string) {
-	survivesKills := e.Test.Nodes.Storage == diagnosis.InDirectories
 	for _, note := range e.History.Notes {
-		fault := strings.TrimPrefix(note.F, "start-")
-		if fault == faultplan.Wipe || (faultplan.Kills(fault) && !survivesKills) {
+		if e.emptiesNodes(note) {
 			var hit struct{ Nodes []string }
 			_ = json.Unmarshal(note.Value, &hit) // the nemesis has written it
 			emptied = append(emptied, hit.Nodes...)
 		}
 	}
 	return members.SortedSet(emptied)
+}
+
+// emptiesNodes reports whether a note starts a wipe, or a kill of nodes without data directories.
+func (e *Evidence) emptiesNodes(note history.Note) bool {
+	fault := strings.TrimPrefix(note.F, "start-")
+	if e.Test.Nodes.Storage == diagnosis.InDirectories {
+		return fault == faultplan.Wipe
+	}
+	return faultplan.Kills(fault)
 }
