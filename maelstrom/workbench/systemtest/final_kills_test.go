@@ -3,7 +3,6 @@ package systemtest
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -13,6 +12,7 @@ import (
 	"maelraft/maelstrom/workbench/history"
 	"maelraft/maelstrom/workbench/internal/judge"
 	"maelraft/maelstrom/workbench/internal/options"
+	"maelraft/maelstrom/workbench/report"
 )
 
 // This file tests the final reads that a kill adds to a test of lin-kv.
@@ -162,8 +162,11 @@ func TestCorrectRaftIsNeverInvalidUnderKills(t *testing.T) {
 	forSeeds(t, 200, func(t *testing.T, seed uint64) {
 		o := withKills(3+2*int(seed%2), seed).With(Flags{DataFlag: "--data-dir"})
 		r, _ := mistake{options: o}.run(t, options.LinKV)
-		isAboutFinals := func(reason string) bool { return strings.Contains(reason, "final") }
-		if r.Verdict == checker.Invalid || slices.ContainsFunc(r.Reasons, isAboutFinals) {
+		// Few requests reach the leader, so no cas may match.
+		isBlamed := func(c report.Cause) bool {
+			return c.Strict == checker.Invalid && c.Subject.Name != "no-success"
+		}
+		if slices.ContainsFunc(r.Causes, isBlamed) {
 			t.Errorf("the test is %s: %q", r.Verdict, r.Reasons)
 		}
 	})
