@@ -34,7 +34,16 @@ func (r Result) Unchecked() []figures.Unchecked {
 // section on Raft cover the rest.
 func (r Result) caveats() []figures.Unchecked {
 	cuts := r.Faults.Effective[faultplan.PowerCut]
-	return append(r.Faults.Disks.Unchecked(cuts), r.uncheckedOutages()...)
+	return slices.Concat(r.Faults.Disks.Unchecked(cuts), r.uncheckedOutages(), r.uncheckedNodes())
+}
+
+// uncheckedNodes names the nodes that have stayed down during the final reads.
+func (r Result) uncheckedNodes() []figures.Unchecked {
+	if r.Finals == nil || len(r.Finals.Down) == 0 {
+		return nil
+	}
+	text := "Not checked: a restart of " + printable.List(r.Finals.Down) + "."
+	return []figures.Unchecked{{Name: "restart", Text: text}}
 }
 
 // idleFaults names the requested faults that had no effect.

@@ -72,9 +72,6 @@ type Result struct {
 	// Finals is the result of the final operations after all faults were healed, or nil if there
 	// were none.
 	Finals *load.Finals `json:"finals,omitempty"`
-	// LacksFinalReads reports that nodes were killed in a test that could have had final reads, but
-	// had none.
-	LacksFinalReads bool `json:"lacks_final_reads,omitempty"`
 	// Scenarios has the outcome of each scenario that --scenario names.
 	Scenarios []Scenario `json:"scenarios,omitempty"`
 	// Begun is the wall-clock time at which the load started. All other times are relative to it,

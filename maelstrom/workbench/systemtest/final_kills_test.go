@@ -12,7 +12,6 @@ import (
 	"maelraft/maelstrom/workbench/history"
 	"maelraft/maelstrom/workbench/internal/judge"
 	"maelraft/maelstrom/workbench/internal/options"
-	"maelraft/maelstrom/workbench/report"
 )
 
 // This file tests the final reads that a kill adds to a test of lin-kv.
@@ -63,7 +62,7 @@ func TestKillIsFollowedByFinalReads(t *testing.T) {
 		{"recovers", "1s end kill all", recovers, stored, valid, 3},
 		{"slow election", "1s end kill all", refusingFor(20*time.Second, 11), stored, valid, 3},
 		{"all refuse", "1s 1.1s kill all", refuses, stored, invalid, 0},
-		{"all refuse without directories", "1s 1.1s kill all", refuses, Flags{}, unknown, 0},
+		{"all refuse without directories", "1s 1.1s kill all", refuses, Flags{}, invalid, 0},
 		{"majority is wiped", "1s 1.1s wipe n0 n1", refuses, stored, unknown, 0},
 		{"minority is wiped", "1s 1.1s wipe n0", refuses, stored, invalid, 0},
 		{"follower refuses", "1s 1.1s kill n1", refuses, stored, valid, 2},
@@ -145,10 +144,9 @@ func TestStoreThatLosesItsDataNeverPasses(t *testing.T) {
 					isStored := op.Entry().F == "write" && op.Outcome == history.OK
 					return isStored && op.Returned.Index < kills[len(kills)-1].Index
 				}
-				if len(kills) == 0 || !slices.ContainsFunc(e.History.Ops, isDestroyed) {
-					t.Skip("no kill has destroyed an acknowledged write")
-				}
-				if r.Verdict != checker.Invalid {
+				// Among several nodes, the kills may have spared n0.
+				hasLost := len(kills) > 0 && slices.ContainsFunc(e.History.Ops, isDestroyed)
+				if (nodes == 1 || hasLost) && r.Verdict != checker.Invalid {
 					t.Errorf("the test is %s: %q", r.Verdict, r.Reasons)
 				}
 			})
@@ -162,11 +160,7 @@ func TestCorrectRaftIsNeverInvalidUnderKills(t *testing.T) {
 	forSeeds(t, 200, func(t *testing.T, seed uint64) {
 		o := withKills(3+2*int(seed%2), seed).With(Flags{DataFlag: "--data-dir"})
 		r, _ := mistake{options: o}.run(t, options.LinKV)
-		// Few requests reach the leader, so no cas may match.
-		isBlamed := func(c report.Cause) bool {
-			return c.Strict == checker.Invalid && c.Subject.Name != "no-success"
-		}
-		if slices.ContainsFunc(r.Causes, isBlamed) {
+		if r.Verdict == checker.Invalid {
 			t.Errorf("the test is %s: %q", r.Verdict, r.Reasons)
 		}
 	})

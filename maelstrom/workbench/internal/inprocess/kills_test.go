@@ -4,7 +4,6 @@ import (
 	"flag"
 	"fmt"
 	"os"
-	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -15,14 +14,11 @@ import (
 	"maelraft/maelstrom/workbench/internal/inprocess"
 	"maelraft/maelstrom/workbench/internal/options"
 	"maelraft/maelstrom/workbench/internal/series"
-	"maelraft/maelstrom/workbench/report"
 )
 
 var killSeeds = flag.Uint64("kill-seeds", 4, "how many seeds the tests of final reads run")
 
-// Without a directory, our node loses its data in each kill. It then stays out, and so does a
-// cluster of which a majority was killed.
-func TestOwnNodeIsNeverInvalidUnderRandomKills(t *testing.T) {
+func TestOwnNodeIsValidUnderRandomKills(t *testing.T) {
 	for i := range max(short.Runs(*killSeeds), 1) {
 		seed := testseed.Get(t) + i
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
@@ -30,15 +26,12 @@ func TestOwnNodeIsNeverInvalidUnderRandomKills(t *testing.T) {
 			o := options.Default()
 			o.Bin, o.Store, o.Seed = os.Args[0], t.TempDir(), seed
 			o.Nemesis, o.Rate, o.NodeCount = "kill", 20, oneOf(newDraws(seed), 3, 5)
-			if seed%2 == 1 {
-				o.DataFlag = "--data-dir"
-			}
+			o.DataFlag = "--data-dir"
 			synctest.Test(t, func(t *testing.T) {
 				var text strings.Builder
 				ctx := inprocess.With(t.Context(), inprocess.Machine{Nodes: launchOwnNode(o)})
 				r, err := series.Test(ctx, options.Request{Flags: o}, &text)
-				t.Logf("--data-flag=%s: %s", o.DataFlag, r.Verdict)
-				if err != nil || r.Verdict == checker.Invalid {
+				if err != nil || r.Verdict != checker.Valid {
 					t.Errorf("%v\n%s", err, &text)
 				}
 			})
@@ -57,12 +50,21 @@ func TestOwnNodeIsNeverInvalidAfterWipes(t *testing.T) {
 				return oneOf(d, "wipe ", "wipe ", "kill ") + oneOf(d, "n0", "n1", "leader", "n0 n1")
 			})
 			r, text := playPlan(t, plan, fmt.Sprintf("%s --seed %d", d.flags(), seed))
-			blamesFinals := func(c report.Cause) bool {
-				return c.Subject.Name == "final-operations" && c.Strict == checker.Invalid
-			}
-			if slices.ContainsFunc(r.Causes, blamesFinals) {
+			if r.Verdict == checker.Invalid {
 				t.Errorf("the plan:\n%s\n%s", plan, text)
 			}
 		})
+	}
+}
+
+func TestShortKillBeforeALongTimeoutAdvisesALongerTest(t *testing.T) {
+	t.Parallel()
+	const flags = "-w unique-ids --node-count 3 --seed 1 --time-limit "
+	r, text := playPlan(t, "0s 0.3s kill all", flags+"2")
+	if r.Verdict != checker.Unknown || !strings.Contains(text, "timeout of 5s to --time-limit") {
+		t.Error(text)
+	}
+	if r, text = playPlan(t, "0s 0.3s kill all", flags+"7"); r.Verdict != checker.Valid {
+		t.Error(text)
 	}
 }

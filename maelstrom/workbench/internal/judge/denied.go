@@ -1,8 +1,12 @@
 package judge
 
 import (
+	"fmt"
+	"slices"
+
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/checker/isolation"
+	"maelraft/maelstrom/workbench/history"
 	"maelraft/maelstrom/workbench/internal/subject"
 )
 
@@ -20,11 +24,33 @@ func saysNothingSucceeded(c cause) bool {
 func (e *Evidence) excusesFailures() bool {
 	switch {
 	case !e.isFile:
-		return e.load().Denied(neverSucceeded(e.load().Ops))
+		return e.load().Denied(neverSucceeded(e.load().Ops)) || e.stoppedAfterLoss()
 	case e.stored.Run != nil:
 		return e.stored.Run.WasDenied()
 	}
 	return e.stored.MayLackItsEnd // the success may be in the missing part
+}
+
+// stoppedAfterLoss reports whether the nodes may have stopped serving because wipes have taken
+// their data, before they had a fair chance at the requests that never succeeded.
+func (e *Evidence) stoppedAfterLoss() bool {
+	wipes := e.wipes()
+	if len(wipes) == 0 || e.Finals == nil || e.Finals.Served > 0 || e.excuseOfFinals() == "" {
+		return false
+	}
+	isLater := func(o *history.Op) bool { return o.Returned.Index > wipes[0].Index }
+	earlier := slices.DeleteFunc(neverSucceeded(e.load().Ops), isLater)
+	hasServed := slices.ContainsFunc(earlier, (*history.Op).Served)
+	return len(earlier) == 0 || hasServed || e.load().Denied(earlier)
+}
+
+// waitedOutTheLoad reports whether the faults have ended during the load, and no client has sent a
+// request since: all were waiting for replies that the faults had prevented.
+func (e *Evidence) waitedOutTheLoad() bool {
+	last := e.Facts.Phases[len(e.Facts.Phases)-1]
+	isLater := func(o *history.Op) bool { return o.Invoked.Time > last.At }
+	haveEnded := last.Kind == "" && last.At < e.Test.Load.TimeLimit
+	return haveEnded && !slices.ContainsFunc(e.Facts.Ops, isLater)
 }
 
 // denial returns the cause that states this excuse for a live test.
@@ -33,7 +59,13 @@ func (e *Evidence) denial() []cause {
 		return nil
 	}
 	why := "the faults may have prevented that; test for longer, or with fewer faults"
-	if e.Test.Faults.Plan.Path != "" {
+	switch {
+	case e.stoppedAfterLoss():
+		why = "the nodes may have lost their data before one could"
+	case e.waitedOutTheLoad():
+		why = fmt.Sprintf("all clients were still waiting for requests from the time of the "+
+			"faults; add their timeout of %v to --time-limit", e.Test.Load.ReplyTimeout)
+	case e.Test.Faults.Plan.Path != "":
 		why = "the plan may have prevented that; leave some time without its faults"
 	}
 	c := forStrict(subject.Of(subject.Denial, ""), checker.Unknown,

@@ -1,15 +1,12 @@
 package judge
 
 import (
-	"encoding/json"
 	"fmt"
 	"slices"
-	"strings"
 
 	"maelraft/maelstrom/internal/base/printable"
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/history"
-	"maelraft/maelstrom/workbench/internal/diagnosis"
 	"maelraft/maelstrom/workbench/internal/faultplan"
 	"maelraft/maelstrom/workbench/members"
 )
@@ -47,38 +44,23 @@ func (e *Evidence) excuseOfFinals() string {
 	if e.Test.Load.Workload != "lin-kv" {
 		return ""
 	}
-	nodes, emptied := e.Test.Nodes.Names, e.emptiedNodes()
-	hasIntactMajority := len(nodes)-len(emptied) >= members.Majority(len(nodes))
-	hasIntactFailed := len(members.Without(e.Finals.Failed, emptied)) > 0
+	var wiped []string
+	for _, wipe := range e.wipes() {
+		wiped = append(wiped, wipe.Nodes...)
+	}
+	wiped = members.SortedSet(wiped)
+	nodes := len(e.Test.Nodes.Names)
+	hasIntactMajority := nodes-len(wiped) >= members.Majority(nodes)
+	hasIntactFailed := len(members.Without(e.Finals.Failed, wiped)) > 0
 	if hasIntactMajority && hasIntactFailed {
 		return ""
 	}
-	const excuse = "a correct node may stop serving once it has lost its data, and the bench "
-	who := fmt.Sprintf("%d of %s", len(emptied), printable.Count(len(nodes), "node", "nodes"))
-	if e.Test.Nodes.Storage == diagnosis.InDirectories {
-		return excuse + "has wiped " + who
-	}
-	return excuse + "has killed " + who + " without giving them a data directory (see --data-flag)"
+	return fmt.Sprintf("a correct node may stop serving once it has lost its data, and the bench "+
+		"has wiped %d of %s", len(wiped), printable.Count(nodes, "node", "nodes"))
 }
 
-// emptiedNodes returns the nodes that may have lost their data. The bench cannot tell whether they
-// have got it back.
-func (e *Evidence) emptiedNodes() (emptied []string) {
-	for _, note := range e.History.Notes {
-		if e.emptiesNodes(note) {
-			var hit struct{ Nodes []string }
-			_ = json.Unmarshal(note.Value, &hit) // the nemesis has written it
-			emptied = append(emptied, hit.Nodes...)
-		}
-	}
-	return members.SortedSet(emptied)
-}
-
-// emptiesNodes reports whether a note starts a wipe, or a kill of nodes without data directories.
-func (e *Evidence) emptiesNodes(note history.Note) bool {
-	fault := strings.TrimPrefix(note.F, "start-")
-	if e.Test.Nodes.Storage == diagnosis.InDirectories {
-		return fault == faultplan.Wipe
-	}
-	return faultplan.Kills(fault)
+// wipes returns the test's wipes. The bench cannot tell whether their nodes have got the data back.
+func (e *Evidence) wipes() []history.Kill {
+	keepsData := func(k history.Kill) bool { return k.Fault != faultplan.Wipe }
+	return slices.DeleteFunc(slices.Clone(e.History.AllKills()), keepsData)
 }

@@ -59,8 +59,8 @@ type Flags struct {
 	Scenario string `help:"Instead of a random load, steer a Raft into situations that test its rules: all, or a list such as split-vote,figure-8 (docs/course/scenarios.md). Changes the defaults to 6 nodes and a --time-limit of 55; the test ends when the scenarios are done." placeholder:"LIST"`
 	// Redeliver keeps some messages for a killed node.
 	Redeliver bool `help:"With kills: keep the oldest ten messages to a killed node, as Maelstrom does. They reach its new process, usually before init, replies to the old process included. Default: they are lost."`
-	// FinalReads reads every key at every node at the end of a lin-kv test.
-	FinalReads bool `help:"After a lin-kv load, heal all faults, restart killed nodes and read every key at every node. These reads are checked too, and all must be answered."`
+	// FinalReads reads every key at every node at the end of a lin-kv test without kills too.
+	FinalReads bool `help:"After a lin-kv load, heal all faults, restart killed nodes and read every key at every node. A test that kills a node does so without this flag."`
 	// Raft makes violations of Raft's rules part of the verdict.
 	Raft bool `help:"Require that the messages between nodes can be checked against the rules of Raft. A proven violation is invalid without this flag too."`
 	// RaftNames maps the nodes' own names for the types and fields of Raft's messages.

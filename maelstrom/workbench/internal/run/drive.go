@@ -176,16 +176,6 @@ func (b *bench) stayingDown() []string {
 	return down
 }
 
-// omitsFinalReads reports whether --final-reads would add final reads to the test. A stage of the
-// course and the Maelstrom mode do not accept that flag.
-func (b *bench) omitsFinalReads() bool {
-	t := b.Test
-	if t.Caller.Challenge != "" || t.Load.MaelstromPhases {
-		return false
-	}
-	return t.Load.Workload == "lin-kv" && len(b.workload.Final()) == 0
-}
-
 // holdLastCut waits while the cut that a challenge adds outlasts the load.
 func (b *bench) holdLastCut(ctx context.Context) {
 	if cut := b.Test.Faults.LastCut; cut != nil && cut.Outlasts > 0 {

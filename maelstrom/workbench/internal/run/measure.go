@@ -30,7 +30,6 @@ func (b *bench) measure() store.Result {
 		},
 	}
 	r.Faults = facts.CountFaults(t.Faults.Names(), r.Figures, b.remote == nil)
-	r.LacksFinalReads = len(r.Figures.Kills) > 0 && b.omitsFinalReads()
 	r.Faults.Planned = t.Faults.Plan.Path != ""
 	if b.nemesis != nil {
 		r.Faults.Late = b.nemesis.Lateness()
