@@ -291,8 +291,7 @@ func TestCheckOfRareCutsAndSpellings(t *testing.T) {
 		},
 		{
 			name: "no success before a final read", want: invalid, says: "no add operation",
-			text: strings.Repeat(serialEDN(true, timedOut), 9) +
-				serialEDN(true, "read :final? true; nil; ok; 0"),
+			text: serialEDN(true, timedOut, "read :final? true; nil; ok; 0"),
 		},
 		{name: "no success before a checksum", text: sealed.String(), want: invalid},
 	})

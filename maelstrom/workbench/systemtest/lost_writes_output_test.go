@@ -40,7 +40,10 @@ func TestKillOfOneNodeIsNamedInEveryOutput(t *testing.T) {
 				outputs[name] = string(content)
 			}
 			outputs["the check of the run"] = checkedText(t, r.Store)
-			outputs["the check of its history"] = checkedText(t, r.Store, store.HistoryFile)
+			ofHistory := checkedText(t, r.Store, store.HistoryFile)
+			if !strings.Contains(ofHistory, "n0 was killed at 1.00") {
+				t.Errorf("the check of its history says %q", ofHistory)
+			}
 			for name, output := range outputs {
 				if !strings.Contains(output, want) {
 					t.Errorf("%s lacks %q", name, want)

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"math"
 	"slices"
+	"time"
 
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/figures"
@@ -32,7 +33,12 @@ func noSuccess(e *Evidence) []cause {
 	}
 	failed := withoutSuccess(h.Ops)
 	for _, tried := range failed {
-		if !mayBeChance(tried, h.Ops) {
+		// A correct node may have to refuse them all, as it does a cas that does not match. The
+		// checker judges those replies.
+		if len(unserved(tried)) == 0 {
+			continue
+		}
+		if e.excusesFailures() || !mayBeChance(tried, h) { // that excuse says more
 			return []cause{neverSucceeds(tried, h.Ops)}
 		}
 	}
@@ -62,25 +68,34 @@ func neverSucceeds(tried, all []*history.Op) cause {
 	return c
 }
 
+// firstElection is how long after its start a correct cluster may serve no request.
+const firstElection = 5 * time.Second
+
 // leastChance is the probability below which bad luck is no explanation.
 const leastChance = 1e-4
 
-// mayBeChance reports whether a correct cluster may have had no success with the operations of one
-// function. It may have had to refuse them, as it does a cas that does not match; the checker
-// judges those replies. And a few may have failed as other requests did, as during an election.
-func mayBeChance(tried, all []*history.Op) bool {
+// mayBeChance reports whether a correct cluster may have left some operations of one function
+// unserved: they are few, and have failed as other requests did.
+func mayBeChance(tried []*history.Op, h *history.History) bool {
 	failed := unserved(tried)
-	if len(failed) == 0 {
-		return true
+	mayAwaitElection := func(o *history.Op) bool {
+		return h.Workload == "lin-kv" && o.Invoked.Time < firstElection
 	}
 	isDefect := func(o *history.Op) bool {
-		return o.Code.RejectsRequest() || o.Code == history.Malformed
+		isSilent := o.Code == history.Timeout && !mayAwaitElection(o)
+		return isSilent || o.Code.RejectsRequest() || o.Code == history.Malformed
 	}
-	if slices.ContainsFunc(failed, isDefect) || !slices.ContainsFunc(all, (*history.Op).Served) {
+	if slices.ContainsFunc(failed, isDefect) {
 		return false
 	}
-	others := len(all) - len(tried)
-	othersFailed := len(unserved(all)) - len(failed)
+	if load := InPhase(h.Ops, history.Load); !slices.ContainsFunc(load, (*history.Op).Served) {
+		isSuspect := func(o *history.Op) bool {
+			return o.Code != history.Unavailable || !mayAwaitElection(o)
+		}
+		return !slices.ContainsFunc(load, isSuspect)
+	}
+	others := len(h.Ops) - len(tried)
+	othersFailed := len(unserved(h.Ops)) - len(failed)
 	failureRate := float64(othersFailed+1) / float64(others+2) // Laplace's estimate is never 0 or 1
 	return math.Pow(failureRate, float64(len(failed))) >= leastChance
 }
