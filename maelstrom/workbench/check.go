@@ -12,6 +12,7 @@ import (
 
 	"maelraft/maelstrom/internal/base/printable"
 	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/figures"
 	"maelraft/maelstrom/workbench/internal/check"
 	"maelraft/maelstrom/workbench/internal/exit"
 	"maelraft/maelstrom/workbench/internal/judge"
@@ -100,8 +101,11 @@ func (r CheckResult) answer() report.Answer {
 		return h.Verdict != r.Verdict
 	})
 	h := judge.Worst(alike, func(h check.Result) report.Finding { return h.FirstFinding() })
-	a.Finding, a.Notes = h.Explained, r.remarks()
-	if r.Verdict != checker.Valid {
+	a.Finding = h.Explained
+	if r.Verdict == checker.Valid {
+		a.Unchecked = r.unchecked()
+		a.Notes = append(figures.Texts(a.Unchecked), r.remarks()...)
+	} else {
 		a.Notes = append(h.Unserved.TimeoutNotes(),
 			h.Causes.Besides(h.Explained, h.Quirks)...)
 	}
@@ -132,6 +136,20 @@ func (r CheckResult) remarks() []string {
 		sum.NullLists += h.NullLists
 	}
 	return sum.Remarks()
+}
+
+// unchecked returns what the tests of the stored runs have not covered, without repetitions.
+func (r CheckResult) unchecked() (all []figures.Unchecked) {
+	isListed := map[figures.Unchecked]bool{}
+	for _, h := range r.Histories {
+		for _, u := range h.NotChecked {
+			if !isListed[u] {
+				all = append(all, u)
+			}
+			isListed[u] = true
+		}
+	}
+	return all
 }
 
 // CheckCommand is the command line of maelraft check.

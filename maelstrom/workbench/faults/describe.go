@@ -36,6 +36,16 @@ func (e *episode) describe(ends bool, nodes, hit []string, leader string) string
 	return fault.start(what)
 }
 
+// describeRestart describes the end of a kill while another keeps some of its nodes down.
+func (e *episode) describeRestart(down []string) string {
+	restarted := members.Without(e.Killed, down)
+	kept := "another fault keeps " + nameAll(members.Without(e.Killed, restarted), "") + " down"
+	if len(restarted) == 0 {
+		return "ended, but " + kept
+	}
+	return "restarted " + nameAll(restarted, "") + "; " + kept
+}
+
 // fixed returns a text that is the same for every event.
 func fixed(text string) eventText { return func(event) string { return text } }
 

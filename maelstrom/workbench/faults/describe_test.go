@@ -33,3 +33,17 @@ func TestDescribe(t *testing.T) {
 		}
 	}
 }
+
+func TestEndOfAKillRestartsNoNodeThatAnotherKeepsDown(t *testing.T) {
+	cut := &episode{Fault: PowerCut, Killed: []string{"n0", "n1"}}
+	for want, killed := range map[string][]string{
+		"restarted n0, n1":                           {"n2"},
+		"restarted n0; another fault keeps n1 down":  {"n1"},
+		"ended, but another fault keeps n0, n1 down": {"n0", "n1"},
+	} {
+		n := &Nemesis{active: []*episode{{Fault: Kill, Killed: killed}}}
+		if got := n.describe(cut, true, cut.Killed, ""); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

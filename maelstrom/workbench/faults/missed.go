@@ -34,9 +34,9 @@ type Miss struct {
 
 func (e *episode) request() Request { return Request{e.Fault, e.line} }
 
-// obstacle returns why an attempt at a fault is not the fault that was asked for. ok is false if it
-// is that fault.
-func (e *episode) obstacle() (_ Obstacle, ok bool) {
+// obstacle returns why an attempt at a fault is not the fault that was asked for. isMissed is
+// false if it is that fault.
+func (e *episode) obstacle() (_ Obstacle, isMissed bool) {
 	switch {
 	case e.isEmpty():
 		return NoLink, true
@@ -67,7 +67,7 @@ func (n *Nemesis) Missed(drawn []string, plan faultplan.Plan) (missed []Miss) {
 	}
 	happened, obstacles := map[Request]bool{}, map[Request]Obstacle{}
 	for _, e := range n.attempts {
-		if why, ok := e.obstacle(); ok {
+		if why, isMissed := e.obstacle(); isMissed {
 			obstacles[e.request()] = why
 		} else {
 			happened[e.request()] = true

@@ -97,6 +97,9 @@ func (n *Nemesis) isContinuedBy(e, other *episode, hit []string) bool {
 // line still causes.
 func (n *Nemesis) describe(e *episode, ends bool, hit []string, leader string) string {
 	text := e.describe(ends, n.Nodes, hit, leader)
+	if ends && overlap(e.Killed, n.down()) {
+		text = e.describeRestart(n.down())
+	}
 	switch {
 	case e.line == 0: // not from a plan
 		return text

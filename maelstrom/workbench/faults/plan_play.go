@@ -57,7 +57,9 @@ func (a agenda) owesRestart(kill step) bool {
 func (n *Nemesis) Play(ctx context.Context, plan faultplan.Plan, seed uint64) {
 	var steps agenda
 	for i := range plan {
-		steps = append(steps, step{at: plan[i].From, line: &plan[i], aimAt: plan[i].From})
+		if plan[i].From != faultplan.End { // see KillAll
+			steps = append(steps, step{at: plan[i].From, line: &plan[i], aimAt: plan[i].From})
+		}
 	}
 	slices.SortStableFunc(steps, func(a, b step) int { return cmp.Compare(a.at, b.at) })
 	var beside sync.WaitGroup // neither a poll nor an init may delay a fault

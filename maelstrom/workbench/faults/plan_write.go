@@ -44,6 +44,9 @@ func (n *Nemesis) precision() time.Duration {
 
 // text returns the fault as a line of a plan, with a comment on what the line does not say.
 func (f *drawnFault) text(nodes []string, precision time.Duration) string {
+	if f.from == faultplan.End {
+		return faultplan.KillOfAll(f.Fault).String()
+	}
 	l := faultplan.Line{From: f.from.Truncate(precision), Until: f.until}
 	if f.until != faultplan.End {
 		l.Until = f.until.Truncate(precision)

@@ -23,6 +23,8 @@ type Disks struct {
 	// Outside is the path of a file that a node has written outside its directory while it served,
 	// or "".
 	Outside string `json:"outside,omitempty"`
+	// Unreached is a file that a node has written while it served, if no power cut has checked any.
+	Unreached string `json:"unreached,omitempty"`
 	// Checked reports that some power cut knew what was durable in a file that its node had written
 	// while it served. GaveUp reports that the bench could not complete some power cut.
 	Checked bool `json:"checked,omitempty"`

@@ -9,6 +9,7 @@ import (
 
 	"maelraft/maelstrom/workbench/clock"
 	"maelraft/maelstrom/workbench/history"
+	"maelraft/maelstrom/workbench/members"
 	"maelraft/maelstrom/workbench/workload"
 )
 
@@ -35,6 +36,8 @@ type Finals struct {
 	Served int `json:"served"` // including those served on a retry
 	// Refused counts the operations that a node has left to another one; see Run.MayRefuse.
 	Refused int `json:"refused,omitempty"`
+	// Refusing lists the nodes that have left all their operations to others.
+	Refusing []string `json:"refusing,omitempty"`
 	// Unserved describes, for the first few nodes that failed, the operation that the node did not
 	// serve. Such a node receives no further final operations.
 	Unserved []string `json:"unserved,omitempty"`
@@ -142,6 +145,9 @@ func (r *Run) runFinals(ctx context.Context, node string, f *Finals) {
 	f.Asked += len(all) - refused
 	f.Served += served
 	f.Refused += refused
+	if refused == len(all) {
+		f.Refusing = members.SortedSet(append(f.Refusing, node))
+	}
 }
 
 // recordFinal records a node's last attempt at the i-th final operation.

@@ -26,7 +26,7 @@ func (r Result) Remarks() []string {
 
 // Unchecked lists what the result does not cover. It is never nil.
 func (r Result) Unchecked() []figures.Unchecked {
-	all := slices.Concat(r.idleFaults(), r.caveats(), r.uncheckedRules())
+	all := slices.Concat(r.idleFaults(), r.uncheckedRecovery(), r.caveats(), r.uncheckedRules())
 	return append([]figures.Unchecked{}, all...)
 }
 
@@ -34,16 +34,52 @@ func (r Result) Unchecked() []figures.Unchecked {
 // section on Raft cover the rest.
 func (r Result) caveats() []figures.Unchecked {
 	cuts := r.Faults.Effective[faultplan.PowerCut]
-	return slices.Concat(r.Faults.Disks.Unchecked(cuts), r.uncheckedOutages(), r.uncheckedNodes())
+	return slices.Concat(r.Faults.Disks.Unchecked(cuts), r.uncheckedOutages(), r.uncheckedNodes(),
+		r.doubtsAboutRaft())
 }
 
-// uncheckedNodes names the nodes that have stayed down during the final reads.
-func (r Result) uncheckedNodes() []figures.Unchecked {
-	if r.Finals == nil || len(r.Finals.Down) == 0 {
+// uncheckedNodes names the nodes whose data the final reads have not seen.
+func (r Result) uncheckedNodes() (all []figures.Unchecked) {
+	if r.Finals == nil {
 		return nil
 	}
-	text := "Not checked: a restart of " + printable.List(r.Finals.Down) + "."
-	return []figures.Unchecked{{Name: "restart", Text: text}}
+	if down := r.Finals.Down; len(down) > 0 {
+		text := "Not checked: a restart of " + printable.List(down) + "."
+		all = append(all, figures.Unchecked{Name: "restart", Text: text})
+	}
+	if refusing := r.Finals.Refusing; len(refusing) > 0 {
+		text := "Not checked: the data of " + printable.List(refusing) +
+			", which refused every final read, as a follower may."
+		all = append(all, figures.Unchecked{Name: "final-reads", Text: text})
+	}
+	return all
+}
+
+// uncheckedRecovery says that the load has not shown writes after the faults.
+func (r Result) uncheckedRecovery() []figures.Unchecked {
+	if r.Faults.Stops == (figures.Stops{}) || len(r.Faults.Effective) == 0 {
+		return nil
+	}
+	const text = "Not checked: whether writes resume after the faults. None did during the load."
+	return []figures.Unchecked{{Name: "recovery", Text: text}}
+}
+
+// doubtsAboutRaft says where the check of Raft's rules has ended early, or has only a warning.
+func (r Result) doubtsAboutRaft() (all []figures.Unchecked) {
+	if r.Raft == nil {
+		return nil
+	}
+	if r.Raft.Note != "" {
+		text := "Not checked in full: Raft's rules; " + r.Raft.Note + "."
+		all = append(all, figures.Unchecked{Name: "raft", Text: text})
+	}
+	hasWarning := func(f RaftFinding) bool { return f.Warning != "" }
+	if i := slices.IndexFunc(r.Raft.Findings, hasWarning); i >= 0 {
+		f := r.Raft.Findings[i]
+		text := "Not decided: " + f.Rule + " is broken, but " + f.Warning + "."
+		all = append(all, figures.Unchecked{Name: "raft", Text: text})
+	}
+	return all
 }
 
 // idleFaults names the requested faults that had no effect.

@@ -457,11 +457,16 @@ func quantileName(q float64) string {
 
 // reportFinals writes the result of the final operations, if there were any.
 func reportFinals(b *strings.Builder, f *load.Finals) {
-	if f != nil {
-		printable.Fprintf(b, "Final operations: %d of %d answered within %.1f s "+
-			"after the last fault; they are part of the checked history\n",
-			f.Served, f.Asked, f.Seconds)
+	if f == nil {
+		return
 	}
+	refused := ""
+	if f.Refused > 0 {
+		refused = fmt.Sprintf(", and %d more left to another node", f.Refused)
+	}
+	printable.Fprintf(b, "Final operations: %d of %d answered within %.1f s "+
+		"after the last fault%s; they are part of the checked history\n",
+		f.Served, f.Asked, f.Seconds, refused)
 }
 
 // reportKills writes how many processes were killed, by kind of target.

@@ -140,6 +140,9 @@ func TestFaultsOfDisks(t *testing.T) {
 		"an unused directory": {"stores elsewhere", cut, checker.Unknown, []string{
 			"n0.journal, which is outside its directory", "--data-flag",
 		}},
+		"a cut before any write": {"is lazy", "0s 0.1s power-cut all", checker.Unknown, []string{
+			"no cut came after a node had written n0/journal",
+		}},
 		"a wipe of an unused directory": {"stores elsewhere", wipe, checker.Valid, []string{
 			"Not checked: a wipe of n0 found no data",
 		}},

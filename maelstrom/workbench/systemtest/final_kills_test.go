@@ -2,16 +2,16 @@ package systemtest
 
 import (
 	"fmt"
-	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"maelraft/internal/testseed"
+	"maelraft/maelstrom/workbench"
 	"maelraft/maelstrom/workbench/benchtest"
 	"maelraft/maelstrom/workbench/checker"
-	"maelraft/maelstrom/workbench/history"
-	"maelraft/maelstrom/workbench/internal/judge"
 	"maelraft/maelstrom/workbench/internal/options"
+	"maelraft/maelstrom/workbench/internal/store"
 )
 
 // This file tests the final reads that a kill adds to a test of lin-kv.
@@ -131,22 +131,13 @@ func forSeeds(t *testing.T, all uint64, test func(t *testing.T, seed uint64)) {
 
 func TestStoreThatLosesItsDataNeverPasses(t *testing.T) {
 	t.Parallel()
-	for _, nodes := range []int{1, 3} {
+	for _, nodes := range []int{1, 5} {
 		t.Run(fmt.Sprint(nodes, " nodes"), func(t *testing.T) {
 			t.Parallel()
 			forSeeds(t, 100, func(t *testing.T, seed uint64) {
-				var e *judge.Evidence
 				d := &lossyDisk{forgets: forgetsEverything}
 				m := mistake{node: d.serving(options.LinKV), options: withKills(nodes, seed)}
-				r, _ := m.run(t, options.LinKV, keeping(&e))
-				kills := e.History.Kills("n0")
-				isDestroyed := func(op *history.Op) bool {
-					isStored := op.Entry().F == "write" && op.Outcome == history.OK
-					return isStored && op.Returned.Index < kills[len(kills)-1].Index
-				}
-				// Among several nodes, the kills may have spared n0.
-				hasLost := len(kills) > 0 && slices.ContainsFunc(e.History.Ops, isDestroyed)
-				if (nodes == 1 || hasLost) && r.Verdict != checker.Invalid {
+				if r, _ := m.run(t, options.LinKV); r.Verdict != checker.Invalid {
 					t.Errorf("the test is %s: %q", r.Verdict, r.Reasons)
 				}
 			})
@@ -164,4 +155,78 @@ func TestCorrectRaftIsNeverInvalidUnderKills(t *testing.T) {
 			t.Errorf("the test is %s: %q", r.Verdict, r.Reasons)
 		}
 	})
+}
+
+func TestKillOfAllFollowsKillsThatSpareANode(t *testing.T) {
+	t.Parallel()
+	const line = "end      end      kill       all"
+	test := func(o Flags) (r Result, plan string) {
+		d := &lossyDisk{forgets: forgetsEverything}
+		r, _ = mistake{node: d.serving(options.LinKV), options: o}.run(t, options.LinKV)
+		return r, readFile(t, r.Store, store.FaultsFile)
+	}
+	added := 0
+	for seed := range uint64(8) {
+		o := withKills(3, seed+1).With(Flags{TimeLimit: 4})
+		r, plan := test(o)
+		hasHitAll := strings.Contains(plan, "kill       n0 n1 n2")
+		if strings.Contains(plan, line) == hasHitAll || r.Verdict != checker.Invalid {
+			t.Errorf("seed %d is %s:\n%s", o.Seed, r.Verdict, plan)
+		}
+		if hasHitAll {
+			continue
+		}
+		added++
+		if _, typed := test(o.With(Flags{NemesisInterval: 2})); strings.Contains(typed, line) {
+			t.Errorf("seed %d with an interval:\n%s", o.Seed, typed)
+		}
+		o.Nemesis, o.NemesisPlan = "", planOf(t, plan)
+		if again, _ := test(o); again.Verdict != checker.Invalid {
+			t.Errorf("the plan of seed %d is %s:\n%s", o.Seed, again.Verdict, plan)
+		}
+	}
+	if added == 0 {
+		t.Error("each seed has killed all nodes")
+	}
+}
+
+func TestRestartedNodeMustAnswerInWorkloadsWithoutState(t *testing.T) {
+	t.Parallel()
+	for workload, request := range map[string]string{"echo": "echo", "unique-ids": "generate"} {
+		for refuses, want := range map[bool]checker.Verdict{
+			false: checker.Valid, true: checker.Invalid,
+		} {
+			next := 0
+			node := func(n *sketch) {
+				n.on["echo"] = func(m letter) { n.ok(m, fields{"echo": m.body.Get("echo").Str}) }
+				n.on["generate"] = func(m letter) { next++; n.ok(m, fields{"id": next}) }
+				if refuses && n.disk["has run"] != nil {
+					n.on[request] = func(m letter) { n.fail(m, 11) }
+				}
+				n.disk["has run"] = true
+			}
+			o := Flags{NemesisPlan: planOf(t, "1s end kill all"), NodeCount: 1}
+			if r, _ := (mistake{node: node, options: o}).run(t, workload); r.Verdict != want {
+				t.Errorf("%s, refuses %v: %s, %q", workload, refuses, r.Verdict, r.Reasons)
+			}
+		}
+	}
+}
+
+// A pass names what it has not seen, and so does the check of its directory.
+func TestPassNamesTheNodesThatServedNoFinalRead(t *testing.T) {
+	t.Parallel()
+	for plan, want := range map[string]string{
+		"1s 1.1s kill n1": "the data of n1, which refused", "1s end kill n1": "a restart of n1",
+	} {
+		o := Flags{NemesisPlan: planOf(t, plan)}
+		m := mistake{node: restartable(refusingFor(time.Hour, 11)), options: o}
+		r, text := m.run(t, options.LinKV)
+		_, checked := mustCheck(t, workbench.CheckOptions{}, r.Store)
+		for _, output := range []string{text, checked, fmt.Sprint(r.Unchecked())} {
+			if !strings.Contains(output, "Not checked: "+want) {
+				t.Errorf("%s:\n%s", plan, output)
+			}
+		}
+	}
 }

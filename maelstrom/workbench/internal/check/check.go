@@ -28,7 +28,9 @@ type Result struct {
 
 	File  string
 	Notes []string
-	Tool  string // whose verdict the official one is, if not Maelstrom's
+	// NotChecked is what the test of a stored run has not covered.
+	NotChecked []figures.Unchecked
+	Tool       string // whose verdict the official one is, if not Maelstrom's
 	// Explained is what to show for the first finding, with advice if there is any.
 	Explained report.Finding
 }
@@ -138,6 +140,7 @@ func (s *Source) judge(r *Result, in input, opts Options) (err error) {
 	}
 	if s.run != nil {
 		stored.Run = &s.run.Run
+		r.NotChecked = s.run.NotChecked
 	} else if h.Foreign && len(h.Ops) == 0 && len(h.Notes) > 0 { // Knossos publishes it as valid
 		h.Remarks = append(h.Remarks, "the history has only faults and no client operation")
 	}

@@ -104,6 +104,15 @@ func (d *Disk) NoteOutput() {
 	}
 }
 
+// StateFile returns a file in the directory that may hold the node's state, or "". It finds none
+// unless the power can be cut.
+func (d *Disk) StateFile() string {
+	if d.ledger == nil {
+		return ""
+	}
+	return d.ledger.stateFile()
+}
+
 // Wipe empties the directory, and reports whether a file in it had data. The node must have exited.
 func (d *Disk) Wipe() (hadData bool, err error) {
 	defer d.Close()

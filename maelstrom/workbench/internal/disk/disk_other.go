@@ -25,3 +25,5 @@ func (*ledger) cut() (Outcome, error) { return Outcome{}, errNotLinux }
 func (*ledger) close() {}
 
 func (*ledger) noteOutput(time.Time) {}
+
+func (*ledger) stateFile() string { return "" }

@@ -53,6 +53,17 @@ func (l *ledger) mayHoldState(path string, info fs.FileInfo) bool {
 	return info.Size() > 0 && l.wasServing(info.ModTime()) && !bookkeeping.MatchString(path)
 }
 
+func (l *ledger) stateFile() (found string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.eachFile(func(name string, info fs.FileInfo) {
+		if found == "" && l.mayHoldState(name, info) {
+			found = name
+		}
+	})
+	return found
+}
+
 // isDurable reports whether a file that a cut leaves alone has no unsynced data: each descriptor
 // wrote through, or nothing has changed since the last sync. f is nil for a file that the ledger
 // lacks.

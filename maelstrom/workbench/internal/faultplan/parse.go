@@ -90,6 +90,9 @@ func (l *Line) parse(words []string) (err error) {
 	if len(words) < 3 {
 		return errors.New(form)
 	}
+	if strings.EqualFold(words[0], "end") {
+		return l.parseKillOfAll(words)
+	}
 	var ok bool
 	if l.From, ok = parseTime(words[0], "s"); !ok {
 		return fmt.Errorf("%.40q is not a time such as 1.5s; %s", words[0], form)
@@ -121,6 +124,19 @@ func (l *Line) parse(words []string) (err error) {
 		return fmt.Errorf("a plan has no fault %s; %s", l.Fault, remedy)
 	}
 	return unknown("fault", l.Fault, names)
+}
+
+// parseKillOfAll parses a line that starts after the load.
+func (l *Line) parseKillOfAll(words []string) error {
+	for _, fault := range []string{Kill, PowerCut} {
+		if strings.EqualFold(strings.Join(words, " "), "end end "+fault+" "+All) {
+			number := l.Number
+			*l = KillOfAll(fault)
+			l.Number = number
+			return nil
+		}
+	}
+	return errors.New(`only "end end kill all" and "end end power-cut all" can start at the end`)
 }
 
 // unknown returns the error for a word that is none of the known ones.

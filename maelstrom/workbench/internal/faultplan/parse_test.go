@@ -230,3 +230,18 @@ func FuzzParse(f *testing.F) {
 		}
 	})
 }
+
+func TestOnlyAKillOfAllStartsAtTheEnd(t *testing.T) {
+	for text, isValid := range map[string]bool{
+		"end end kill all": true, "END end Power-Cut all": true,
+		"end end kill n0": false, "end end pause all": false, "end 3s kill all": false,
+	} {
+		p, err := Parse("# first\n" + text)
+		if (err == nil) != isValid {
+			t.Errorf("%s: %v", text, err)
+		}
+		if err == nil && (p[0].From != End || p[0].Number != 2 || p.Last() != 0) {
+			t.Errorf("%s: %+v", text, p)
+		}
+	}
+}

@@ -39,8 +39,13 @@ func OnDisks(fault string) bool { return fault == Wipe || WatchesSyncs(fault) }
 // WatchesSyncs reports whether a fault needs to see the nodes' syncs.
 func WatchesSyncs(fault string) bool { return fault == PowerCut || fault == SlowDisk }
 
-// End is the Until of a fault that lasts as long as the load.
+// End is the Until of a fault that lasts as long as the load, and the From of a KillOfAll.
 const End = time.Duration(math.MaxInt64)
+
+// KillOfAll returns the line with which a fault kills all nodes after the load.
+func KillOfAll(fault string) Line {
+	return Line{From: End, Until: End, Fault: fault, Targets: []Target{{{All}}}}
+}
 
 // Plan has the faults of a file, in the order of its lines.
 type Plan []Line
@@ -79,7 +84,9 @@ func (p Plan) Faults() (used []string) {
 // Last returns the latest time that the plan names.
 func (p Plan) Last() (last time.Duration) {
 	for _, l := range p {
-		last = max(last, l.From)
+		if l.From != End {
+			last = max(last, l.From)
+		}
 		if l.Until != End {
 			last = max(last, l.Until)
 		}

@@ -24,6 +24,9 @@ func stopped(e *Evidence) []cause {
 	return []cause{c}
 }
 
+// voidTest is the subject of an error after which nothing counts, not even in a later check.
+var voidTest = subject.Of(subject.Failure, "not-as-requested")
+
 // failure reports the error that ended a test early.
 func failure(e *Evidence) []cause {
 	if e.Failure == nil {
@@ -32,6 +35,9 @@ func failure(e *Evidence) []cause {
 	c := forBoth(subject.Of(subject.Failure, ""), checker.Unknown, e.Failure.Error())
 	c.Crash = errors.As(e.Failure, new(*process.CrashError))
 	c.rank = rankEnding
+	if e.isVoid {
+		c.Subject = voidTest
+	}
 	return []cause{c}
 }
 

@@ -21,7 +21,10 @@ func Decide(r *report.Result, e *Evidence, checked checker.Result) (hasVerdict b
 	if checker.Worse(r.Strict, GradedVerdict(r.Official, causes)) != checker.Valid {
 		r.Stalls = e.Stalls
 	}
-	return e.Failure == nil || r.Verdict == checker.Invalid || e.blamesMachine()
+	if e.Failure == nil || r.Verdict == checker.Invalid {
+		return true
+	}
+	return !e.isVoid && (e.blamesMachine() || e.isCrashAfterLoss(e.Failure))
 }
 
 // weigh excuses, merges and sorts the causes that the rules have found. An excuse turns "invalid"

@@ -10,16 +10,16 @@ import (
 	"maelraft/maelstrom/workbench/process"
 )
 
-// IsCrashAfterLoss reports whether an error is the crash of a node after a power cut has lost data.
+// isCrashAfterLoss reports whether an error is the crash of a node after a power cut has lost data.
 // A node may rightly refuse to go on after a wipe.
-func (e *Evidence) IsCrashAfterLoss(err error) bool {
+func (e *Evidence) isCrashAfterLoss(err error) bool {
 	hasOnlyLostUnsynced := len(e.Disks.Lost) > 0 && len(e.Disks.Wiped) == 0
 	return hasOnlyLostUnsynced && errors.As(err, new(*process.CrashError)) && !e.wasInterrupted(err)
 }
 
 // crashAfterLoss rejects nodes that cannot run on what a real disk could have left.
 func crashAfterLoss(e *Evidence) []cause {
-	if !e.IsCrashAfterLoss(e.Failure) {
+	if !e.isCrashAfterLoss(e.Failure) {
 		return nil
 	}
 	return []cause{forStrict(testRule("power-cut"), checker.Invalid,
@@ -58,6 +58,9 @@ func (e *Evidence) whyCutsCheckedNothing() string {
 	case d.Outside != "" && !e.storesInService():
 		return printable.Sprintf("a node wrote %s, which is outside its directory. Store data in "+
 			"the directory of --data-flag, and log to stderr.", d.Outside)
+	case d.Unreached != "":
+		return printable.Sprintf("no cut came after a node had written %s or another file. Cut the "+
+			"power of the nodes that store data, after some load.", d.Unreached)
 	}
 	return ""
 }

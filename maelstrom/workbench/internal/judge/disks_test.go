@@ -51,6 +51,7 @@ func TestWhichFaultsOfDisksAreMissed(t *testing.T) {
 		"and lin-kv":        {figures.Disks{Outside: "/log"}, "lin-kv", ""},
 		"and seq-kv":        {figures.Disks{Outside: "/log"}, "seq-kv", ""},
 		"and lww-kv":        {figures.Disks{Outside: "/log"}, "lww-kv", ""},
+		"an early cut":      {figures.Disks{Unreached: "n0/log"}, "", "had written n0/log"},
 		"no delayed write":  {figures.Disks{Undelayed: true}, "", "delayed nothing"},
 		"a delayed sync":    {disks: figures.Disks{Undelayed: true, DelayedSyncs: 1}},
 	} {

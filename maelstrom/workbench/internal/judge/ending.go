@@ -93,5 +93,5 @@ func slowMachine(e *Evidence) []cause {
 // test is then unknown, and worth repeating elsewhere.
 func (e *Evidence) blamesMachine() bool {
 	lackedRing := e.RefusedRing && e.End == 0
-	return !e.isVoid && (lackedRing || e.mayBeStarvation())
+	return lackedRing || e.mayBeStarvation()
 }

@@ -25,6 +25,7 @@ func TestWhatCountsAfterEachEnding(t *testing.T) {
 	const (
 		failed, none = "failure unknown/unknown", ", no verdict"
 		busy         = failed + ", busy unknown/unknown"
+		void         = "not-as-requested unknown/unknown" + none
 		changed      = "changed-course unknown/valid"
 	)
 	crash := ending(&process.CrashError{}, false)
@@ -34,6 +35,7 @@ func TestWhatCountsAfterEachEnding(t *testing.T) {
 	ignoring := func(e *Evidence) { e.Test.Rules.IgnoresStarvation = true }
 	noIdleTime := func(e *Evidence) { e.AlwaysSaturated = true }
 	noRing := func(e *Evidence) { e.RefusedRing = true }
+	lostBytes := func(e *Evidence) { e.Disks.Lost = map[string]int64{"n0/log": 1} }
 	doubts := func(e *Evidence) { e.checked.Strict.Doubt("hard", "") }
 	wrong := func(e *Evidence) { strictly("G0")(e); officially("G0")(e) }
 	for name, c := range map[string]struct {
@@ -44,8 +46,8 @@ func TestWhatCountsAfterEachEnding(t *testing.T) {
 		"a violation":        {[]edit{ending(&protocol.Violation{}, false)}, changed},
 		"a malformed reply":  {[]edit{ending(&workload.Malformed{}, false)}, changed},
 		"stopped":            {[]edit{loaded, canceled}, "stopped unknown/unknown"},
-		"before the load":    {[]edit{canceled, mildLine, noRing}, failed + none},
-		"a bad option":       {[]edit{ending(&members.OptionError{}, false), wrong}, failed + none},
+		"before the load":    {[]edit{canceled, mildLine, noRing}, void},
+		"a bad option":       {[]edit{ending(&members.OptionError{}, false), wrong}, void},
 		"a crash":            {[]edit{loaded, crash}, failed + none},
 		"missing elements":   {[]edit{crash, strictly(sets.Lost)}, failed + none},
 		"nothing committed":  {[]edit{crash, strictly(isolation.EmptyGraph)}, failed + none},
@@ -53,7 +55,10 @@ func TestWhatCountsAfterEachEnding(t *testing.T) {
 		"an anomaly":         {[]edit{crash, wrong, doubts}, failed + ", G0 invalid/invalid"},
 		"with quirks":        {[]edit{crash, wrong, quirks}, failed + ", G0 valid/invalid" + none},
 		"a mild line":        {[]edit{crash, mildLine}, failed + ", protocol valid/invalid"},
-		"no io_uring":        {[]edit{crash, noRing}, failed + ", io-uring unknown/unknown"},
+		"a power cut": {
+			[]edit{crash, lostBytes, quirks}, failed + ", power-cut valid/invalid",
+		},
+		"no io_uring": {[]edit{crash, noRing}, failed + ", io-uring unknown/unknown"},
 		"but a load": {
 			[]edit{loaded, crash, noRing}, failed + ", io-uring unknown/unknown" + none,
 		},

@@ -29,9 +29,9 @@ type MissedFault struct {
 func missedFault(e *Evidence) []cause { return append(unplayedFaults(e), refusedFault(e)...) }
 
 // unplayedFaults has a cause for each obstacle that has kept the bench from injecting a fault. A
-// test that has ended early has its cause already.
+// test that has ended early has its cause already, and Maelstrom's faults need not happen.
 func unplayedFaults(e *Evidence) (found []cause) {
-	if e.Facts == nil || e.Failure != nil || e.Stopped || e.Aborted {
+	if e.Facts == nil || e.Stopped || e.Aborted || e.Test.Rules.Quirks {
 		return nil
 	}
 	missed := map[faults.Obstacle][]faults.Request{}

@@ -1,7 +1,6 @@
 package judge
 
 import (
-	"errors"
 	"strings"
 	"testing"
 
@@ -31,7 +30,7 @@ func TestUnplayedFault(t *testing.T) {
 		"two obstacles": {
 			evidenceOf("read", missed, missingKill(0, faults.NoLink)), unknown + ", " + unknown,
 		},
-		"an error":    {evidenceOf("read", missed, failing(errors.New("crash"))), ""},
+		"quirks":      {evidenceOf("read", missed, quirks), ""},
 		"interrupted": {evidenceOf("read", missed, interrupted), ""},
 		"aborted":     {evidenceOf("read", missed, aborted), ""},
 		"a file":      {file, ""},

@@ -19,7 +19,7 @@ func unservedFinals(e *Evidence) []cause {
 	}
 	state := "all faults had ended"
 	if len(n.Down) > 0 {
-		state = "a majority was up"
+		state = "a majority was up, without " + printable.List(n.Down)
 	}
 	verdict := checker.Invalid
 	text := fmt.Sprintf("%d of %d final operations got no result, although %s; the first was %s",
@@ -41,7 +41,7 @@ func unservedFinals(e *Evidence) []cause {
 // excuseOfFinals says why correct nodes of lin-kv may have left final reads unserved, or returns
 // "". A node that has lost its data cannot know what it has promised, so it may stay out for good.
 func (e *Evidence) excuseOfFinals() string {
-	if e.Test.Load.Workload != "lin-kv" {
+	if !e.Test.Load.NeedsMajority {
 		return ""
 	}
 	var wiped []string

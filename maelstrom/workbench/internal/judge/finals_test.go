@@ -15,7 +15,7 @@ import (
 // note is as in "start-kill n1 n2".
 func unreadAfter(note string, edits ...edit) *Evidence {
 	e := evidenceOf("read unavailable final n1, read timeout final", finals(0, 1))
-	e.Test.Load.Workload = "lin-kv"
+	e.Test.Load.NeedsMajority = true
 	words := strings.Fields(note)
 	value, _ := json.Marshal(map[string][]string{"nodes": words[1:]})
 	n := history.Note{F: words[0], Value: value}
@@ -29,7 +29,7 @@ func unreadAfter(note string, edits ...edit) *Evidence {
 func TestLostDataExcusesUnservedFinals(t *testing.T) {
 	const invalid = "final-operations valid/invalid #1"
 	const unknown = "final-operations valid/unknown #1"
-	ofSets := func(e *Evidence) { e.Test.Load.Workload = "g-set" }
+	ofSets := func(e *Evidence) { e.Test.Load.NeedsMajority = false }
 	checkRule(t, unservedFinals, map[string]ruleCase{
 		"all are killed":          {unreadAfter("start-kill n0 n1 n2"), invalid},
 		"a minority is wiped":     {unreadAfter("start-wipe n1"), invalid},
@@ -61,7 +61,7 @@ func TestWipesExcuseRequestsThatHadNoChanceBefore(t *testing.T) {
 			value, _ := json.Marshal(map[string][]string{"nodes": nodes})
 			at := history.Moment{Index: 2 * after}
 			e.History.Notes = []history.Note{{Moment: at, F: "start-wipe", Value: value}}
-			e.Test.Load.Workload = "lin-kv"
+			e.Test.Load.NeedsMajority = true
 			e.Finals = &load.Finals{Asked: 1, Failed: []string{"n0"}}
 		}
 	}

@@ -35,7 +35,7 @@ func (e *Evidence) checkRaft() (*raftcheck.Result, error) {
 	switch {
 	case counts && err != nil:
 		return nil, err
-	case !counts && found.Messages == 0:
+	case !counts && found.Messages == 0 && found.Note == "":
 		return nil, nil
 	}
 	found.Counts = counts

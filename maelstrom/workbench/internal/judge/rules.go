@@ -65,7 +65,7 @@ func (e *Evidence) applyRules() (found []cause) {
 	case e.played != nil:
 		table = rulesInVirtualTime
 	case e.isVoid:
-		table = []rule{failure}
+		table = []rule{failure, recordedCauses}
 	case e.endedByError():
 		table = rulesAfterError
 	}

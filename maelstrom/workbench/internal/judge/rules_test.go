@@ -111,8 +111,7 @@ func TestUnknownVerdictSaysWhatTheCheckerLacked(t *testing.T) {
 func TestNoSuccess(t *testing.T) {
 	failed := "write, read missing," + often("read unavailable")
 	const breach = "no-success invalid/invalid #2"
-	const chance, first = "no-success invalid/unknown", "no-success invalid/invalid #0"
-	ofRegisters := func(e *Evidence) { e.History.Workload = "lin-kv" }
+	const chance = "no-success invalid/unknown #1"
 	acceptsEmpty := func(e *Evidence) { e.Test.Rules.AcceptsEmpty = true }
 	checkRule(t, noSuccess, map[string]ruleCase{
 		"each succeeds once":   {evidenceOf("write, read timeout, read, crash"), ""},
@@ -129,23 +128,11 @@ func TestNoSuccess(t *testing.T) {
 		"its reply is wrong":   {evidenceOf("write, read malformed"), ""},
 		"another one is wrong": {evidenceOf(failed+"write malformed", mildLine), breach},
 		"no cas matches":       {evidenceOf("write," + often("cas mismatch")), chance},
-		"a few fail":           {evidenceOf("write, read unavailable, read unavailable"), chance},
-		"a few time out":       {evidenceOf("write, write, read timeout"), breach},
-		"during an election":   {evidenceOf("read timeout, write", ofRegisters), chance},
-		"most others fail too": {evidenceOf(often("write unavailable") + failed), chance},
+		"a few fail":           {evidenceOf("write, read unavailable"), chance},
 		"a missing handler":    {evidenceOf("write, write, read unsupported"), breach},
-		"a malformed reply":    {evidenceOf("write, write, read malformed", quirks), breach},
-		"nothing is served":    {evidenceOf("write unavailable, write unavailable, read unavailable"), breach},
-		"before an election":   {evidenceOf("read unavailable", ofRegisters), chance},
-		"in another workload":  {evidenceOf("read unavailable"), first},
-		"after it":             {evidenceOf(often("read unavailable"), ofRegisters), first},
-		"no reply":             {evidenceOf("read timeout, write final", ofRegisters), first},
 		"the faults say more":  {evidenceOf("write, write, read unavailable", isolated), breach},
 		"chance hides nothing": {evidenceOf("read, cas missing," + often("write timeout")), breach},
-		"matches are lost": {
-			evidenceOf("write, write," + often("cas unavailable, cas mismatch, cas mismatch")), breach,
-		},
-		"both succeed": {evidenceOf("write, write malformed"), ""},
+		"both succeed":         {evidenceOf("write, write malformed"), ""},
 	})
 }
 

@@ -1,6 +1,7 @@
 package judge
 
 import (
+	"slices"
 	"strings"
 
 	"maelraft/maelstrom/workbench/checker"
@@ -9,6 +10,7 @@ import (
 	"maelraft/maelstrom/workbench/internal/resultfile"
 	"maelraft/maelstrom/workbench/internal/spec"
 	"maelraft/maelstrom/workbench/internal/subject"
+	"maelraft/maelstrom/workbench/report"
 )
 
 // Stored is a history from a file, with what the directory of its run records.
@@ -31,6 +33,8 @@ type Stored struct {
 // Evidence returns the history as evidence for Decide.
 func (s Stored) Evidence() *Evidence {
 	e := &Evidence{History: s.History, raft: s.Raft, isFile: true, stored: s}
+	isVoid := func(c report.Cause) bool { return c.Subject == voidTest }
+	e.isVoid = s.Run != nil && slices.ContainsFunc(s.Run.Causes, isVoid)
 	e.Test.Rules = spec.Rules{LeastOK: s.LeastOK, CountsFinals: true}
 	return e
 }

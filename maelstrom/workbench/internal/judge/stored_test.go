@@ -112,6 +112,10 @@ func TestRulesForAStoredRun(t *testing.T) {
 		"aborted": {
 			fileOf(unchecked, "read", strictly("G0")), "failure unknown/unknown, G0 valid/invalid",
 		},
+		"not run as requested": {
+			fileOf(runOf(forBoth(voidTest, checker.Unknown, "no kill")), "read", strictly("G0")),
+			"not-as-requested unknown/unknown",
+		},
 		"aborted before its final phase": {
 			fileOf(runOf(crash), "read", strictly(lost)), "failure unknown/unknown",
 		},

@@ -1,11 +1,10 @@
 package judge
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
-	"math"
 	"slices"
-	"time"
 
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/figures"
@@ -45,16 +44,15 @@ func noSuccess(e *Evidence) []cause {
 	if len(failed) == 0 {
 		return nil
 	}
-	c := forOfficial(testRule("no-success"), checker.Invalid, fmt.Sprintf(
-		"no %s operation succeeded (%d tried), which may be chance; test for longer or at a "+
-			"higher rate", failed[0][0].Entry().F, len(failed[0])))
+	c := neverSucceeds(failed[0], h.Ops)
 	c.Strict = checker.Unknown
+	c.Text += ". That may be chance: test for longer, or at a higher rate"
 	return []cause{c}
 }
 
 // neverSucceeds returns the cause for the operations of one function, which have all failed.
 func neverSucceeds(tried, all []*history.Op) cause {
-	op := mostTelling(unserved(tried))
+	op := cmp.Or(mostTelling(unserved(tried)), mostTelling(tried))
 	c := forBoth(testRule("no-success"), checker.Invalid, fmt.Sprintf(
 		"no %s operation succeeded (%d tried): %s", op.Entry().F, len(tried), workload.Trouble(op)))
 	c.Op = op
@@ -66,42 +64,6 @@ func neverSucceeds(tried, all []*history.Op) cause {
 		c.timing = endInTime
 	}
 	return c
-}
-
-// firstElection is how long after its start a correct cluster may serve no request.
-const firstElection = 5 * time.Second
-
-// leastChance is the probability below which bad luck is no explanation.
-const leastChance = 1e-4
-
-// mayBeChance reports whether a correct cluster may have left some operations of one function
-// unserved: they are few, and have failed as other requests did.
-func mayBeChance(tried []*history.Op, h *history.History) bool {
-	failed := unserved(tried)
-	mayAwaitElection := func(o *history.Op) bool {
-		return h.Workload == "lin-kv" && o.Invoked.Time < firstElection
-	}
-	isDefect := func(o *history.Op) bool {
-		isSilent := o.Code == history.Timeout && !mayAwaitElection(o)
-		return isSilent || o.Code.RejectsRequest() || o.Code == history.Malformed
-	}
-	if slices.ContainsFunc(failed, isDefect) {
-		return false
-	}
-	if load := InPhase(h.Ops, history.Load); !slices.ContainsFunc(load, (*history.Op).Served) {
-		isSuspect := func(o *history.Op) bool {
-			return o.Code != history.Unavailable || !mayAwaitElection(o)
-		}
-		return !slices.ContainsFunc(load, isSuspect)
-	}
-	others := len(h.Ops) - len(tried)
-	othersFailed := len(unserved(h.Ops)) - len(failed)
-	failureRate := float64(othersFailed+1) / float64(others+2) // Laplace's estimate is never 0 or 1
-	return math.Pow(failureRate, float64(len(failed))) >= leastChance
-}
-
-func unserved(ops []*history.Op) []*history.Op {
-	return slices.DeleteFunc(slices.Clone(ops), (*history.Op).Served)
 }
 
 // needsSuccess reports whether noSuccess applies to a test.

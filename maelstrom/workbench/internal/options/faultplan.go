@@ -88,7 +88,7 @@ func (o Request) validateFaultPlan() error {
 
 func (o Request) checkPlanned(l faultplan.Line, nodes []string) error {
 	switch isRemote := len(o.Cluster) > 0; {
-	case l.From >= seconds(o.TimeLimit):
+	case l.From >= seconds(o.TimeLimit) && l.From != faultplan.End:
 		return l.Errorf("the fault starts at %v, but the load ends at %v; "+
 			"raise or omit --time-limit", l.From, seconds(o.TimeLimit))
 	case isRemote && !slices.Contains(remoteFaults, l.Fault):

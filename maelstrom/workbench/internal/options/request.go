@@ -71,8 +71,8 @@ const (
 	lastCutAfter  = 3 * time.Second
 )
 
-// lastCut returns the cut that ends a challenge's test with partitions, or nil. Maelstrom's random
-// partitions may cut no link, or heal early. The seed selects the node.
+// lastCut returns the cut that ends a challenge's test with partitions, or nil. The random
+// partitions may heal early. The seed selects the node.
 func (o Request) lastCut(settle time.Duration) *report.LastCut {
 	nodes := o.nodeNames()
 	if !o.Added.LastCut || !slices.Contains(o.faults(), faults.Partition) || len(nodes) < 2 {

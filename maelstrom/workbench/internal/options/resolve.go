@@ -55,7 +55,7 @@ func (o Request) describe(cluster []*transport.Remote) spec.Test {
 		Faults: spec.Faults{
 			Delay: network.Delay{Mean: o.meanLatency(), Dist: o.LatencyDist},
 			Drawn: o.drawnFaults(), Interval: seconds(o.interval()), First: o.firstFaults(),
-			Plan:      o.plan.Plan,
+			KillsAll: o.fitsFaults() && o.Rate > 0, Plan: o.plan.Plan,
 			Redeliver: o.Redeliver, AimAtLeader: o.aimsAtLeader(),
 			LastCut: o.lastCut(load.Settle), StaleFrom: o.staleFrom(),
 		},

@@ -66,6 +66,7 @@ func (o Request) describeLoad(cluster []*transport.Remote) spec.Load {
 		l.Reusable = true
 	case o.Workload == LinKV:
 		l.Reusable, l.ReplyTimeout = true, max(timeoutLatencies*o.meanLatency(), minReplyTimeout)
+		l.NeedsMajority = true
 		for _, n := range cluster {
 			l.ReplyTimeout = max(l.ReplyTimeout, n.Timeout())
 		}

@@ -29,6 +29,8 @@ type Run struct {
 	Lesson    string // the title; releases 1 to 4 do not store it
 	Seed      uint64
 	Options   Options
+
+	NotChecked []figures.Unchecked `json:"not_checked"` // releases 1 to 11 do not store it
 }
 
 // Reading is a checker.Reading without its examples.

@@ -112,6 +112,7 @@ func (b *bench) store(r *store.Result) {
 		story = narrate(story)
 	}
 	r.Lesson = story.Lesson
+	r.NotChecked = r.Unchecked()
 	b.dir.WriteResult(story, &r.Result, r)
 	b.dir.Warn(b.out)
 }

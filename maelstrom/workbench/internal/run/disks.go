@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"maps"
 	"path/filepath"
 	"slices"
 	"sync"
@@ -52,7 +53,12 @@ func (b *bench) openDisks(cfg *process.Config) error {
 // closeDisks adds the effects of the faults to the evidence. The nodes must have exited.
 func (b *bench) closeDisks() {
 	b.Disks, b.DiskFailure = b.disks.effects, b.disks.failure
-	for _, d := range b.disks.byNode {
+	hasCutInVain := len(b.Disks.HasLost) > 0 && !b.Disks.Checked
+	for _, id := range slices.Sorted(maps.Keys(b.disks.byNode)) {
+		d := b.disks.byNode[id]
+		if file := d.StateFile(); hasCutInVain && file != "" {
+			b.Disks.Unreached = cmp.Or(b.Disks.Unreached, id+"/"+file)
+		}
 		d.Close()
 		watched := d.Watched()
 		b.Disks.DelayedSyncs += watched.Delayed

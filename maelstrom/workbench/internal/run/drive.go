@@ -129,6 +129,7 @@ func (b *bench) drive(ctx context.Context) error {
 	}
 	if err == nil {
 		b.holdLastCut(ctx)
+		b.killAfterLoad()
 	}
 	ends := !b.load.HasFinals()
 	if !ends || b.remote != nil {
@@ -142,7 +143,7 @@ func (b *bench) drive(ctx context.Context) error {
 
 // runFinals heals the faults and runs the final operations.
 func (b *bench) runFinals(ctx context.Context) error {
-	if b.Test.Load.Workload == "lin-kv" { // any majority can serve it
+	if b.Test.Load.NeedsMajority && !b.Test.Rules.Quirks {
 		b.load.MayRefuse = true
 		b.load.Down = b.stayingDown()
 		b.out.Doing("Load finished. Healing faults and reading every key ...")

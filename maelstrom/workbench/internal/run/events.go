@@ -25,10 +25,6 @@ func (b *bench) tellEvents(ctx context.Context) {
 	if len(b.Test.Load.Scenarios) > 0 {
 		return // a scenario has its own steps
 	}
-	tell := b.out.Event
-	if b.Test.Caller.Answers {
-		tell = b.out.Doing // a series has one screen for several tests
-	}
 	toldPhases, toldLeaders := 0, 1 // the first leader replaces none
 	for running := true; running; {
 		running = clock.Sleep(ctx, eventPeriod)
@@ -48,7 +44,16 @@ func (b *bench) tellEvents(ctx context.Context) {
 		toldPhases, toldLeaders = len(phases), max(toldLeaders, len(leaders))
 		slices.SortStableFunc(events, func(a, b event) int { return cmp.Compare(a.at, b.at) })
 		for _, e := range events {
-			tell("%9s  %s", e.when, e.text)
+			b.tell(e.when, e.text)
 		}
 	}
+}
+
+// tell prints an event.
+func (b *bench) tell(when, text string) {
+	say := b.out.Event
+	if b.Test.Caller.Answers {
+		say = b.out.Doing // a series has one screen for several tests
+	}
+	say("%9s  %s", when, text)
 }

@@ -2,9 +2,11 @@ package run
 
 import (
 	"context"
+	"slices"
 	"sync"
 
 	"maelraft/maelstrom/workbench/faults"
+	"maelraft/maelstrom/workbench/internal/faultplan"
 	"maelraft/maelstrom/workbench/members"
 	"maelraft/maelstrom/workbench/process"
 	"maelraft/maelstrom/workbench/protocol"
@@ -66,6 +68,21 @@ func (b *bench) startNemesis(ctx, side context.Context, wg *sync.WaitGroup) {
 		wg.Go(func() { b.members.Run(side) })
 	}
 	<-opened
+}
+
+// killAfterLoad kills all nodes if the plan says so, or if no random kill has hit them all.
+func (b *bench) killAfterLoad() {
+	lines := slices.Clone(b.Test.Faults.Plan.Lines)
+	if last, ok := b.nemesis.LastKill(b.Test.Faults.Drawn); ok && b.Test.Faults.KillsAll {
+		lines = append(lines, last)
+	}
+	for _, l := range lines {
+		if l.From == faultplan.End {
+			b.nemesis.KillAll(l)
+			phases := b.nemesis.Record()
+			b.tell("end", phases[len(phases)-1].Event())
+		}
+	}
 }
 
 // confirmFaults returns an *OptionError if a kill or a pause has not taken effect.

@@ -106,6 +106,7 @@ type findingGrade struct {
 	Text    string        `json:"text"`
 	At      time.Duration `json:"at_ns,omitempty"`
 	Proof   []string      `json:"proof,omitempty"`
+	Warning string        `json:"warning,omitempty"`
 
 	subject subject.Subject
 }
@@ -167,8 +168,10 @@ func gradeTest(r store.Result) TestGrade {
 		add(subject.OfViolation(v), findingGrade{Name: "violation", Text: v.Error(), At: v.At})
 	}
 	for _, f := range r.Raft.CausesFirst() {
-		add(subject.Of(subject.Raft, f.Rule),
-			findingGrade{Name: f.Rule, Section: f.Section, Text: f.Text, At: f.At, Proof: f.Proof})
+		add(subject.Of(subject.Raft, f.Rule), findingGrade{
+			Name: f.Rule, Section: f.Section, Text: f.Text, At: f.At, Proof: f.Proof,
+			Warning: f.Warning,
+		})
 	}
 	for _, a := range report.Counted(r.Checked, r.Quirks).Anomalies {
 		text := cmp.Or(a.Meaning, strings.Join(a.Story, "; "))

@@ -61,6 +61,8 @@ type Load struct {
 	Reusable     bool                // a client is reused after an unknown outcome
 	Ends         bool                // Maelstrom also runs final operations, and counts messages
 	Scenarios    []scenario.Scenario // if there are any, they replace the random operations
+	// NeedsMajority means that any majority of the nodes, and no fewer, must serve a request.
+	NeedsMajority bool
 	// MaelstromPhases schedules the load and the final operations as Maelstrom does.
 	MaelstromPhases bool
 }
@@ -71,6 +73,7 @@ type Faults struct {
 	Drawn       []string      // the faults that the nemesis draws
 	Interval    time.Duration // their mean duration
 	First       faults.Window // for the first fault of each kind
+	KillsAll    bool          // a drawn kill must hit all nodes once; see faults.Nemesis.LastKill
 	Plan        Plan
 	Redeliver   bool
 	AimAtLeader bool            // a fault may aim at the leader

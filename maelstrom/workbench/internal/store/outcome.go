@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/figures"
 	"maelraft/maelstrom/workbench/internal/spec"
 	"maelraft/maelstrom/workbench/internal/subject"
 	"maelraft/maelstrom/workbench/report"
@@ -19,6 +20,8 @@ type Result struct {
 	Options   any    `json:"options"`
 	Challenge string `json:"challenge,omitempty"`
 	Lesson    string `json:"lesson,omitempty"`
+	// NotChecked stores the result of Unchecked, which maelraft check repeats.
+	NotChecked []figures.Unchecked `json:"not_checked,omitempty"`
 
 	// Test is the description of the test, unless that has run in virtual time.
 	Test spec.Test `json:"-"`

@@ -1,0 +1,34 @@
+package faults
+
+import (
+	"slices"
+
+	"maelraft/maelstrom/workbench/internal/faultplan"
+)
+
+// A random kill may spare each node that has the data, and so test nothing of its storage. This
+// file kills all nodes between the load and the final operations, where it delays no request.
+
+// LastKill returns the line that must follow the random faults if none has killed all nodes. It is
+// a power cut if the test has those. ok is false if no line is needed.
+func (n *Nemesis) LastKill(drawn []string) (_ faultplan.Line, ok bool) {
+	fault := Kill
+	if slices.Contains(drawn, PowerCut) {
+		fault = PowerCut
+	}
+	hitsAll := func(f *drawnFault) bool { return f.Fault == fault && len(f.Killed) == len(n.Nodes) }
+	if !slices.Contains(drawn, fault) || slices.ContainsFunc(n.drawn, hitsAll) {
+		return faultplan.Line{}, false
+	}
+	return faultplan.KillOfAll(fault), true
+}
+
+// KillAll plays a line that starts after the load. Heal restarts the nodes.
+func (n *Nemesis) KillAll(l faultplan.Line) {
+	e := &episode{Fault: l.Fault, Kind: l.Fault + " " + hitAll, Killed: n.Nodes, line: l.Number}
+	n.start(e, "")
+	n.awaitExits(n.Nodes, nil)
+	if l.Number == 0 {
+		n.drawn = append(n.drawn, &drawnFault{episode: e, from: l.From, until: l.Until})
+	}
+}
