@@ -21,6 +21,13 @@ func TestUncheckedListsWhatAPassLeavesOut(t *testing.T) {
 		{func(r *Result) { r.MaxOutage = time.Second }, "max-outage", true},
 		{func(r *Result) { r.Raft = &Raft{Rules: rules} }, "", false},
 		{func(r *Result) { r.Raft = &Raft{Rules: rules, Counts: true} }, "raft", false},
+		{func(r *Result) { r.Raft = &Raft{Note: "n0 was wiped"} }, "raft", true},
+		{func(r *Result) { r.Raft = &Raft{Findings: []RaftFinding{{Warning: "x"}}} }, "raft", true},
+		{func(r *Result) { r.Faults.Stops.Failing = 1 }, "", false},
+		{func(r *Result) {
+			r.Faults.Effective = map[string]int{"kill": 1}
+			r.Faults.Stops.Failing = 1
+		}, "recovery", false},
 	} {
 		r := Result{Verdict: checker.Valid}
 		c.change(&r)

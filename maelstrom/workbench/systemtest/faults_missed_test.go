@@ -83,7 +83,7 @@ func TestMissedFaultIsUnknownByTheStrictRules(t *testing.T) {
 		wantMissed(t, r, reason)
 		o.MaelstromQuirks = true
 		r, _ = mustRun(t, "", o, using(electing(time.Hour)))
-		if r.Verdict != checker.Valid || r.Strict != checker.Unknown {
+		if r.Verdict != checker.Valid || r.Strict != checker.Valid {
 			t.Errorf("%s: with quirks %s, and strictly %s", reason, r.Verdict, r.Strict)
 		}
 	}

@@ -22,19 +22,28 @@ const (
 // unserved, because they have failed no more often than the other requests of the load.
 func mayBeChance(tried []*history.Op, h *history.History) bool {
 	failed := unserved(tried)
-	wasServed := len(failed) < len(tried)
 	isDefect := func(o *history.Op) bool {
-		mayAwaitElection := h.Workload == "lin-kv" && o.Invoked.Time < firstElection
-		hangs := o.Code == history.Timeout && !wasServed && !mayAwaitElection
-		return hangs || o.Code.RejectsRequest() || o.Code == history.Malformed
+		return o.Code.RejectsRequest() || o.Code == history.Malformed
+	}
+	if slices.ContainsFunc(failed, isDefect) || hangs(tried, h.Workload) {
+		return false
 	}
 	others := workingOthers(tried[0].Entry().F, h.Ops)
-	if slices.ContainsFunc(failed, isDefect) || (len(others) == 0 && !wasServed) {
-		return false
+	if len(others) == 0 && len(failed) == len(tried) {
+		return false // no type of request has worked
 	}
 	// Laplace's estimate is never 0 or 1.
 	rate := float64(len(unserved(others))+1) / float64(len(others)+2)
 	return tailBound(len(failed), len(tried), rate) >= leastChance
+}
+
+// hangs reports whether no operation has got a reply, although not all came before an election.
+func hangs(ops []*history.Op, workload string) bool {
+	hasReply := func(o *history.Op) bool { return o.Code != history.Timeout }
+	isLate := func(o *history.Op) bool {
+		return workload != "lin-kv" || o.Invoked.Time >= firstElection
+	}
+	return !slices.ContainsFunc(ops, hasReply) && slices.ContainsFunc(ops, isLate)
 }
 
 // workingOthers returns the operations of the load whose function is not f, and has been served in

@@ -60,6 +60,7 @@ func TestRulesForAHistoryAlone(t *testing.T) {
 	checkFiles(t, map[string]storedCase{
 		"valid":      {fileOf(Stored{}, "read"), ""},
 		"no success": {fileOf(Stored{}, unread), "no-success invalid/invalid #1"},
+		"a late one": {fileOf(Stored{}, "read timeout, read final"), ""},
 		"it may be cut": {
 			fileOf(Stored{MayLackItsEnd: true}, unread),
 			"no-success invalid/unknown #1",

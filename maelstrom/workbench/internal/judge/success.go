@@ -30,7 +30,7 @@ func noSuccess(e *Evidence) []cause {
 	if len(h.Ops) == 0 {
 		return []cause{noOperations}
 	}
-	failed := withoutSuccess(h.Ops)
+	failed := withoutSuccess(e.mustSucceed())
 	for _, tried := range failed {
 		// A correct node may have to refuse them all, as it does a cas that does not match. The
 		// checker judges those replies.
@@ -48,6 +48,18 @@ func noSuccess(e *Evidence) []cause {
 	c.Strict = checker.Unknown
 	c.Text += ". That may be chance: test for longer, or at a higher rate"
 	return []cause{c}
+}
+
+// mustSucceed returns the operations among which each function needs a success. The final
+// operations that a kill adds do not make up for a load in which nothing was served.
+func (e *Evidence) mustSucceed() []*history.Op {
+	load := InPhase(e.History.Ops, history.Load)
+	isStrictTest := e.isLive() && !e.Test.Rules.Quirks
+	isOnlyAfterKills := e.Test.Load.Settle == 0 // the other workloads always have final operations
+	if isStrictTest && isOnlyAfterKills && !slices.ContainsFunc(load, (*history.Op).Served) {
+		return load
+	}
+	return e.History.Ops
 }
 
 // neverSucceeds returns the cause for the operations of one function, which have all failed.

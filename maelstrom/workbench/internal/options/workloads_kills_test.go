@@ -8,7 +8,7 @@ import (
 func TestOnlyStrictTestsWithKillsChangeTheLoad(t *testing.T) {
 	changing := map[string]bool{
 		LinKV: true, "txn-rw-register": true, "kafka": true, "g-set": true,
-		"g-counter": true, "pn-counter": true,
+		"g-counter": true, "pn-counter": true, "echo": true, "unique-ids": true,
 	}
 	for _, name := range Workloads {
 		for want, flags := range map[bool][]Flags{
