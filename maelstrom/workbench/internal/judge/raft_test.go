@@ -9,6 +9,7 @@ import (
 
 	"maelraft/maelstrom/transport"
 	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/history"
 	"maelraft/maelstrom/workbench/internal/course"
 	"maelraft/maelstrom/workbench/internal/raftcheck"
 	"maelraft/maelstrom/workbench/internal/scenario"
@@ -72,6 +73,33 @@ func TestOnlyProvenViolationsOfRaftCount(t *testing.T) {
 	} {
 		if r := judged(of(journal, flag)); !strings.Contains(strings.Join(r.Reasons, " "), want) {
 			t.Errorf("got %q, want %q", r.Reasons, want)
+		}
+	}
+}
+
+func TestResultSaysHowFarRaftWasChecked(t *testing.T) {
+	flag := func(e *Evidence) { e.Test.Rules.Raft = true }
+	wiped := func(e *Evidence) {
+		e.Facts.Net.ServersByType = map[string]int{"append_entries": 2}
+		e.History.Notes = []history.Note{{F: "start-wipe"}}
+	}
+	const empty = `{"note":"no messages"}` + "\n"
+	for name, c := range map[string]struct {
+		journal string
+		edits   []edit
+		want    bool
+	}{
+		"no message":           {empty, []edit{flag}, true},
+		"none before an error": {empty, []edit{flag, failing(errBroken)}, false},
+		"some before an error": {twoLeaders, []edit{flag, failing(errBroken)}, true},
+		"none before a wipe":   {twoLeaders, []edit{wiped}, true},
+	} {
+		e := withJournal(t, c.journal)
+		for _, edit := range c.edits {
+			edit(e)
+		}
+		if r := judged(e).Raft; (r != nil) != c.want {
+			t.Errorf("%s: got %+v", name, r)
 		}
 	}
 }

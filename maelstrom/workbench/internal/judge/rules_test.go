@@ -115,28 +115,37 @@ func TestNoSuccess(t *testing.T) {
 	settles := func(e *Evidence) { e.Test.Load.Settle = time.Second }
 	acceptsEmpty := func(e *Evidence) { e.Test.Rules.AcceptsEmpty = true }
 	checkRule(t, noSuccess, map[string]ruleCase{
-		"each succeeds once":        {evidenceOf("write, read timeout, read, crash"), ""},
-		"one never does":            {evidenceOf(failed, acceptsEmpty), breach},
-		"the first by name":         {evidenceOf("write timeout, crash, read timeout"), breach},
-		"empty":                     {evidenceOf(""), "no-operations unknown/unknown"},
-		"empty for Maelstrom":       {evidenceOf("", acceptsEmpty), ""},
-		"a scenario":                {evidenceOf(failed, withScenario), ""},
-		"safety only":               {evidenceOf(failed, safetyOnly), ""},
-		"a mild line":               {evidenceOf(failed, mildLine), breach},
-		"a rejected line":           {evidenceOf(failed, rejectedLine), ""},
-		"the same with quirks":      {evidenceOf(failed, rejectedLine, quirks), breach},
-		"aborted":                   {evidenceOf(failed, aborted), ""},
-		"its reply is wrong":        {evidenceOf("write, read malformed"), ""},
-		"another one is wrong":      {evidenceOf(failed+"write malformed", mildLine), breach},
-		"no cas matches":            {evidenceOf("write," + often("cas mismatch")), chance},
-		"only at the end":           {evidenceOf("read timeout, read final"), "no-success invalid/invalid #0"},
+		"each succeeds once":   {evidenceOf("write, read timeout, read, crash"), ""},
+		"one never does":       {evidenceOf(failed, acceptsEmpty), breach},
+		"the first by name":    {evidenceOf("write timeout, crash, read timeout"), breach},
+		"empty":                {evidenceOf(""), "no-operations unknown/unknown"},
+		"empty for Maelstrom":  {evidenceOf("", acceptsEmpty), ""},
+		"a scenario":           {evidenceOf(failed, withScenario), ""},
+		"safety only":          {evidenceOf(failed, safetyOnly), ""},
+		"a mild line":          {evidenceOf(failed, mildLine), breach},
+		"a rejected line":      {evidenceOf(failed, rejectedLine), ""},
+		"the same with quirks": {evidenceOf(failed, rejectedLine, quirks), breach},
+		"aborted":              {evidenceOf(failed, aborted), ""},
+		"its reply is wrong":   {evidenceOf("write, read malformed"), ""},
+		"another one is wrong": {evidenceOf(failed+"write malformed", mildLine), breach},
+		"no cas matches":       {evidenceOf("write," + often("cas mismatch")), chance},
+		"only at the end": {
+			evidenceOf("read timeout, read final"), "no-success invalid/invalid #0",
+		},
 		"which Maelstrom counts":    {evidenceOf("read timeout, read final", quirks), ""},
 		"as it does after settling": {evidenceOf("read timeout, read final", settles), ""},
-		"a few fail":                {evidenceOf("write, read unavailable"), chance},
-		"a missing handler":         {evidenceOf("write, write, read unsupported"), breach},
-		"the faults say more":       {evidenceOf("write, write, read unavailable", isolated), breach},
-		"chance hides nothing":      {evidenceOf("read, cas missing," + often("write timeout")), breach},
-		"both succeed":              {evidenceOf("write, write malformed"), ""},
+		"whatever the faults": {
+			evidenceOf("write, cas mismatch, write timeout", isolated), chance,
+		},
+		"a few fail":        {evidenceOf("write, read unavailable"), chance},
+		"a missing handler": {evidenceOf("write, write, read unsupported"), breach},
+		"the faults say more": {
+			evidenceOf("write, write, read unavailable", isolated), breach,
+		},
+		"chance hides nothing": {
+			evidenceOf("read, cas missing," + often("write timeout")), breach,
+		},
+		"both succeed": {evidenceOf("write, write malformed"), ""},
 	})
 }
 

@@ -111,7 +111,8 @@ func TestRulesForAStoredRun(t *testing.T) {
 			fileOf(excused, "read", strictly("G0")), "mute-node valid/invalid, G0 valid/invalid",
 		},
 		"aborted": {
-			fileOf(unchecked, "read", strictly("G0")), "failure unknown/unknown, G0 valid/invalid",
+			fileOf(unchecked, "read", strictly("G0"), officially("G0")),
+			"failure unknown/unknown, G0 invalid/invalid",
 		},
 		"not run as requested": {
 			fileOf(runOf(forBoth(voidTest, checker.Unknown, "no kill")), "read", strictly("G0")),
@@ -207,5 +208,13 @@ func TestOtherModelsReplaceStoredAnomalies(t *testing.T) {
 		if got := causesOf(s).Verdict(false); got != c.want {
 			t.Errorf("%+v: %s", c, got)
 		}
+	}
+}
+
+// Only a live test has counted all its violations.
+func TestResultOfAFileHasOnlyCauses(t *testing.T) {
+	t.Parallel()
+	if r := judged(fileOf(Stored{}, "read malformed")); r.ViolationCount != 0 || r.Causes == nil {
+		t.Errorf("got %+v", r)
 	}
 }
