@@ -47,8 +47,9 @@ func (o Request) baseCommand() baseCommand {
 // them.
 func (o Request) OfChallenge(name string, given []string, defaults Flags) Additions {
 	words := []string{"maelraft", "test", "--challenge", name}
+	caller := spec.Caller{Challenge: name, Program: o.Added.Program, OwnNode: o.Added.OwnNode}
 	return Additions{
-		Caller:      spec.Caller{Challenge: name, Program: o.Added.Program, OwnNode: o.Added.OwnNode},
+		Caller:      caller,
 		hasInterval: slices.Contains(given, intervalFlag),
 		repeat: &baseCommand{
 			words: words, defaults: defaults, needsBin: true, given: given, typed: o.Flags,
