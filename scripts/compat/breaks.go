@@ -1,17 +1,16 @@
 package compat
 
 import (
-	"iter"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
-	"github.com/yuin/goldmark"
-	"github.com/yuin/goldmark/ast"
-	"github.com/yuin/goldmark/extension"
-	table "github.com/yuin/goldmark/extension/ast"
-	"github.com/yuin/goldmark/text"
+	"github.com/yuin/goldmark/v2/ast"
+	"github.com/yuin/goldmark/v2/extension"
+	table "github.com/yuin/goldmark/v2/extension/ast"
+	"github.com/yuin/goldmark/v2/parser"
+	"github.com/yuin/goldmark/v2/text"
 )
 
 // Breaks lists what has stopped working since a release, and has a step in docs/upgrading.md: Go
@@ -43,15 +42,15 @@ func (r Release) HowToList(name string) string {
 }
 
 func parseBreaks(page []byte, heading string) (breaks Breaks) {
-	parser := goldmark.New(goldmark.WithExtensions(extension.Table)).Parser()
+	tree := parser.New(parser.WithExtensions(extension.TableParser)).Parse(page)
 	level := 0 // of the heading, while its section lasts
-	for node := range children(parser.Parse(text.NewReader(page))) {
+	for node := range tree.Children() {
 		switch node := node.(type) {
 		case *ast.Heading:
 			if node.Level <= level {
 				return breaks
 			}
-			if string(node.Lines().Value(page)) == heading {
+			if headingText(node, page) == heading {
 				level = node.Level
 			}
 		case *table.Table:
@@ -63,27 +62,25 @@ func parseBreaks(page []byte, heading string) (breaks Breaks) {
 	return breaks
 }
 
+func headingText(h *ast.Heading, page []byte) string {
+	return text.NewLines(h.Source()).Str(page)
+}
+
 func breaksInTable(t *table.Table, page []byte) (breaks Breaks) {
-	for row := range children(t) {
+	body, hasRows := t.LastChild().(*table.TableBody)
+	if !hasRows {
+		return nil
+	}
+	for row := range body.Children() {
 		what, step := row.FirstChild(), row.LastChild()
 		if what == step || !step.HasChildren() {
 			continue
 		}
-		for node := range children(what) {
-			if code, ok := node.FirstChild().(*ast.Text); ok && node.Kind() == ast.KindCodeSpan {
-				breaks = append(breaks, string(code.Value(page)))
+		for node := range what.Children() {
+			if code, ok := node.(*ast.CodeSpan); ok {
+				breaks = append(breaks, code.Value.Value(page))
 			}
 		}
 	}
 	return breaks
-}
-
-func children(parent ast.Node) iter.Seq[ast.Node] {
-	return func(yield func(ast.Node) bool) {
-		for node := parent.FirstChild(); node != nil; node = node.NextSibling() {
-			if !yield(node) {
-				return
-			}
-		}
-	}
 }

@@ -222,7 +222,7 @@ func TestBrokenNamesAreFound(t *testing.T) {
 	module := func(a, b string) string {
 		dir := t.TempDir()
 		for name, text := range map[string]string{
-			"go.mod": "module maelraft\n\ngo 1.25\n", "README.md": page,
+			"go.mod": "module maelraft\n\ngo 1.27\n", "README.md": page,
 			"a/a.go": a, "b/b.go": "package b\n" + b,
 			"docs/develop/inner.md": "`a.Hidden`",
 		} {

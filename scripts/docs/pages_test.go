@@ -11,10 +11,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/yuin/goldmark"
-	"github.com/yuin/goldmark/ast"
-	"github.com/yuin/goldmark/extension"
-	"github.com/yuin/goldmark/text"
+	"github.com/yuin/goldmark/v2/ast"
+	"github.com/yuin/goldmark/v2/extension"
+	"github.com/yuin/goldmark/v2/parser"
 )
 
 // root is the top of the repository.
@@ -105,29 +104,31 @@ var (
 func parsePage(markdown string) page {
 	source := []byte(markdown)
 	var p page
-	tree := goldmark.New(goldmark.WithExtensions(extension.Table)).Parser().Parse(text.NewReader(source))
+	tree := parser.New(parser.WithExtensions(extension.TableParser)).Parse(source)
 	_ = ast.Walk(tree, func(node ast.Node, entering bool) (ast.WalkStatus, error) {
 		if !entering {
 			return ast.WalkContinue, nil
 		}
 		switch node := node.(type) {
 		case *ast.Link:
-			p.links = append(p.links, string(node.Destination))
+			p.links = append(p.links, node.Destination.Value(source))
 		case *ast.Image:
-			p.links = append(p.links, string(node.Destination))
+			p.links = append(p.links, node.Destination.Value(source))
 		case *ast.HTMLBlock:
-			p.addHTML(node.Lines().Value(source))
+			p.addHTML(node.Value.Bytes(source))
 		case *ast.RawHTML:
-			p.addHTML(node.Segments.Value(source))
+			p.addHTML(node.Value.Bytes(source))
 		case *ast.Heading:
 			p.addAnchor(plainText(node, source))
 		case *ast.CodeSpan:
 			p.spans = append(p.spans, plainText(node, source))
-		case *ast.FencedCodeBlock:
-			b := block{tag: string(node.Language(source)), text: string(node.Lines().Value(source))}
-			if node.Info != nil {
-				_, b.title, _ = strings.Cut(string(node.Info.Value(source)), " title=")
+		case *ast.CodeBlock:
+			if node.CodeBlockKind != ast.CodeBlockKindFenced {
+				break
 			}
+			b := block{text: node.Value.Str(source)}
+			b.tag, _ = node.Language(source)
+			_, b.title, _ = strings.Cut(node.Info.Str(source), " title=")
 			if len(p.anchors) > 0 {
 				b.section = p.anchors[len(p.anchors)-1]
 			}
@@ -156,10 +157,13 @@ func (p *page) addAnchor(heading string) {
 
 // plainText returns the text of a node without its markup.
 func plainText(node ast.Node, source []byte) (all string) {
-	if leaf, ok := node.(*ast.Text); ok {
-		return string(leaf.Value(source))
+	switch leaf := node.(type) {
+	case *ast.Text:
+		return leaf.Value.Value(source)
+	case *ast.CodeSpan:
+		return leaf.Value.Value(source)
 	}
-	for child := node.FirstChild(); child != nil; child = child.NextSibling() {
+	for child := range node.Children() {
 		all += plainText(child, source)
 	}
 	return all

@@ -1,7 +1,7 @@
 // The linters, pinned apart from the product so that its go.mod stays small. `make lint` builds them into .tools/.
 module maelraft/scripts/tools
 
-go 1.26.0
+go 1.27.0
 
 tool (
 	honnef.co/go/tools/cmd/staticcheck

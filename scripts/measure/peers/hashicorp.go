@@ -9,7 +9,7 @@ import (
 	hashicorp "github.com/hashicorp/raft"
 )
 
-const hashicorpVersion = "v1.7.3"
+const hashicorpVersion = "v1.8.0"
 
 // hashicorpCluster is a cluster of hashicorp/raft nodes with a log in memory, and the library's own
 // pipelining transport.

@@ -85,7 +85,7 @@ func enterSample(t *testing.T) {
 	}
 	t.Chdir(t.TempDir())
 	for path, text := range map[string]string{
-		"go.mod": "module maelraft\ngo 1.25\n", "internal/mutant/mutant.go": string(selector),
+		"go.mod": "module maelraft\ngo 1.27\n", "internal/mutant/mutant.go": string(selector),
 		"sample/sample.go": sample, "sample/sample_test.go": sampleTest,
 		survivorsDir + "/sample.txt": sampleList,
 	} {

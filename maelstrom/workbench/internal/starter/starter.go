@@ -31,10 +31,10 @@ type Starter struct {
 var starters = []Starter{
 	{Language: "python", Source: "node.py", needs: "Python 3.9", bin: "node.py"},
 	{
-		Language: "go", Source: "main.go", needs: "Go 1.22", bin: "node",
-		module: "module node\n\ngo 1.22\n",
+		Language: "go", Source: "main.go", needs: "Go 1.27", bin: "node",
+		module: "module node\n\ngo 1.27\n",
 	},
-	{Language: "javascript", Source: "node.mjs", needs: "Node.js 20", bin: "node.mjs"},
+	{Language: "javascript", Source: "node.mjs", needs: "Node.js 26", bin: "node.mjs"},
 }
 
 // UsualDir is the directory of a starter in the examples of the help and the manual.

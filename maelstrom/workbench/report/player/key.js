@@ -91,7 +91,7 @@ function timelineSigns({ run, marks }) {
   const isShaded = run.scenarios.length > 0 || run.phases.some(({ text }) => text);
   return [
     ...Object.entries(meanings).map(([kind, meaning]) => writtenSign(
-      MARK_SIGNS[/** @type {keyof MARK_SIGNS} */ (kind)], kind, meaning,
+      MARK_SIGNS[/** @type {keyof typeof MARK_SIGNS} */ (kind)], kind, meaning,
       marks.some((mark) => mark.kind === kind))),
     drawnSign(BAR, 'faulty', run.scenarios.length ? 'scenario' : 'fault lasts', isShaded),
     drawnSign(BAR, 'leadership', 'leader', run.isRaft),
