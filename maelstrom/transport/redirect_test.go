@@ -29,7 +29,7 @@ func TestDroppedWriteIsNoSuccess(t *testing.T) {
 			{"GET /faults" + header + body, "405", "needs POST"},
 			{"GET /faults" + header + chunked + "2\r\n{}\r\n0\r\n\r\n", "405", "needs POST"},
 			{"POST //?client=a" + header + body, "307", "Location: /?client=a\r\n"},
-			{"POST /x/../faults" + header + body, "307", "use the path /faults"},
+			{"POST /x/../faults" + header + body, "307", "Location: /faults\r\n"},
 
 			{"GET /faults" + header + chunked + "0\r\n\r\n", "200", "{}"},
 			{"GET /livez" + header + body, "200", "alive"},

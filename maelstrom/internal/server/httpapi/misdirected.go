@@ -3,8 +3,6 @@ package httpapi
 import (
 	"io"
 	"net/http"
-	"path"
-	"strings"
 )
 
 // A client takes status 200 to mean that its write was executed. This file keeps that status from
@@ -13,31 +11,14 @@ import (
 // refuseMisdirected wraps the routes of a server.
 func refuseMisdirected(routes *http.ServeMux) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch given := r.URL.EscapedPath(); {
-		case cleanPath(given) != given: // the ServeMux of Go 1.25 would respond with 301
-			location := cleanPath(given)
-			if r.URL.RawQuery != "" {
-				location += "?" + r.URL.RawQuery
-			}
-			w.Header().Set("Location", location)
-			http.Error(w, "not executed: use the path "+location, http.StatusTemporaryRedirect)
-		case isMeantForPost(routes, r):
+		if isMeantForPost(routes, r) {
 			w.Header().Set("Allow", http.MethodPost)
 			http.Error(w, "not executed: a request with a body needs POST, not "+r.Method,
 				http.StatusMethodNotAllowed)
-		default:
-			routes.ServeHTTP(w, r)
+			return
 		}
+		routes.ServeHTTP(w, r)
 	})
-}
-
-// cleanPath returns the path to which a ServeMux would redirect.
-func cleanPath(given string) string {
-	clean := path.Join("/", given)
-	if clean != "/" && strings.HasSuffix(given, "/") {
-		clean += "/"
-	}
-	return clean
 }
 
 // isMeantForPost reports whether a request has another method, but a body and a path for POST.
