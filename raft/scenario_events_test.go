@@ -87,7 +87,7 @@ func (s *scenario) write() {
 
 // wrap cuts a text into lines of at most 100 columns.
 func wrap(line, text string) (lines []string) {
-	for _, word := range strings.Fields(text) {
+	for word := range strings.FieldsSeq(text) {
 		if utf8.RuneCountInString(line+word) > 100 {
 			lines = append(lines, strings.TrimRight(line, " "))
 			line = strings.Repeat(" ", 15)

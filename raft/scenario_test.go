@@ -63,7 +63,7 @@ func firstDifference(recorded, played string) error {
 func play(t *testing.T, story string) string {
 	s := &scenario{now: time.Second}
 	var out []string
-	for _, line := range strings.Split(story, "\n") {
+	for line := range strings.SplitSeq(story, "\n") {
 		if strings.HasPrefix(line, " ") {
 			continue
 		}
@@ -265,7 +265,7 @@ func (s *scenario) lose(what string) {
 	links, text, _ := strings.Cut(what, ": ")
 	from, to, _ := strings.Cut(links, " → ")
 	ids := func(names string) (ids []NodeID) {
-		for _, name := range strings.Fields(names) {
+		for name := range strings.FieldsSeq(names) {
 			ids = append(ids, NodeID(name))
 		}
 		return ids

@@ -27,7 +27,7 @@ const soloTimeout = 2 * DefaultMinElectionTimeout
 func configFromText(index Index, text string) *Configuration {
 	g := &Configuration{Index: index}
 	list := &g.Voters
-	for _, word := range strings.Fields(strings.ReplaceAll(text, ",", "")) {
+	for word := range strings.FieldsSeq(strings.ReplaceAll(text, ",", "")) {
 		switch word {
 		case "outgoing":
 			list = &g.Outgoing

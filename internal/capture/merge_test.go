@@ -33,7 +33,7 @@ func replaceIn(s *Source, isUsed bool, snapshot []byte) error {
 }
 
 func withOrders(s *shop, ids string) *shop {
-	for _, id := range strings.Fields(ids) {
+	for id := range strings.FieldsSeq(ids) {
 		s.Orders[id] = order{Item: id}
 	}
 	return s

@@ -19,8 +19,8 @@ func As[I any](machine any) (I, bool) {
 		return none, false
 	}
 	methods, value := reflect.TypeFor[I](), reflect.ValueOf(machine)
-	for i := range methods.NumMethod() {
-		name := methods.Method(i).Name
+	for method := range methods.Methods() {
+		name := method.Name
 		for _, replaced := range standsInFor(name) {
 			if bypasses(value, name, replaced) {
 				return none, false

@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"reflect"
+	"slices"
 	"unicode/utf8"
 )
 
@@ -53,12 +54,7 @@ func (seen visited) isAltered(v reflect.Value) bool {
 	if v.Kind() == reflect.String {
 		return !utf8.ValidString(v.String())
 	}
-	for _, part := range seen.partsOf(v, isWritten) {
-		if seen.isAltered(part) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(seen.partsOf(v, isWritten), seen.isAltered)
 }
 
 // marshalerOf returns the value whose methods json.Marshal would call, or nil.

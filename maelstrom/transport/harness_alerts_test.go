@@ -195,7 +195,7 @@ func scrapeCluster(t *testing.T, d deployment, run func(*scrapedCluster)) []map[
 		ctx, endHangs := context.WithCancel(c.Context())
 		defer endHangs()
 		s.raftCluster, s.certs = c, c.TempDir()
-		for _, name := range strings.Fields("n1 n2 n3 n4 n5") {
+		for name := range strings.FieldsSeq("n1 n2 n3 n4 n5") {
 			s.hosts[name] = &host{ended: ctx.Done(), storage: testStorage{new(driver.MemoryStorage)}}
 		}
 		names := strings.Fields(d.nodes)

@@ -166,8 +166,7 @@ func checkCapture(err error, size, limit int64) error {
 
 // withStack returns the log attributes for an error, with the stack of a panic in a capture.
 func withStack(err error) []any {
-	var p *capture.Panic
-	if errors.As(err, &p) {
+	if p, ok := errors.AsType[*capture.Panic](err); ok {
 		return []any{"error", err, "stack", string(p.Stack)}
 	}
 	return []any{"error", err}

@@ -40,8 +40,7 @@ func isExact(t reflect.Type, depth int) bool {
 
 func hasExactFields(t reflect.Type, depth int) bool {
 	var names []string
-	for i := range t.NumField() {
-		f := t.Field(i)
+	for f := range t.Fields() {
 		name, options, _ := strings.Cut(f.Tag.Get("json"), ",")
 		mayBeOmitted := !f.IsExported() || name == "-" || strings.Contains(options, "omitzero")
 		if mayBeOmitted || f.Anonymous || !isExact(f.Type, depth+1) {

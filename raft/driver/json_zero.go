@@ -23,8 +23,7 @@ func mayLookSet(t reflect.Type, depth int) bool {
 	case reflect.Pointer, reflect.Slice, reflect.Map:
 		return mayLookSet(t.Elem(), depth+1)
 	case reflect.Struct:
-		for i := range t.NumField() {
-			f := t.Field(i)
+		for f := range t.Fields() {
 			if strings.Contains(f.Tag.Get("json"), ",string") || mayLookSet(f.Type, depth+1) {
 				return true
 			}

@@ -169,8 +169,8 @@ func (l *layout) ofStruct(t reflect.Type) {
 		offset uintptr
 	}
 	var all, shared []field
-	for i := range t.NumField() {
-		f := field{layoutOf(t.Field(i).Type), t.Field(i).Offset}
+	for member := range t.Fields() {
+		f := field{layoutOf(member.Type), member.Offset}
 		all = append(all, f)
 		if f.deepen != nil {
 			shared = append(shared, f)

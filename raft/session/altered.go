@@ -90,8 +90,7 @@ func alwaysDecodes(t reflect.Type, visited map[reflect.Type]bool) bool {
 	case reflect.Array, reflect.Slice, reflect.Pointer:
 		return alwaysDecodes(t.Elem(), visited)
 	case reflect.Struct:
-		for i := range t.NumField() {
-			f := t.Field(i)
+		for f := range t.Fields() {
 			if !f.IsExported() || f.Tag.Get("json") == "-" || !alwaysDecodes(f.Type, visited) {
 				return false
 			}

@@ -29,9 +29,9 @@ type execution struct {
 // find returns the latest execution under the command's id.
 func (m *model) find(c Command[string]) (execution, bool) {
 	es := m.executions[c.Client]
-	for i := len(es) - 1; i >= 0; i-- {
-		if es[i].command.ID == c.ID {
-			return es[i], true
+	for _, e := range slices.Backward(es) {
+		if e.command.ID == c.ID {
+			return e, true
 		}
 	}
 	return execution{}, false

@@ -84,8 +84,7 @@ func TestLeasesBeyondTheBound(t *testing.T) {
 		_ = w.Run(time.Second)
 		w.Isolate(leader)
 		_ = w.Run(time.Second)
-		var v *sim.Violation
-		if errors.As(w.Err(), &v) {
+		if v, ok := errors.AsType[*sim.Violation](w.Err()); ok {
 			if v.Rule != "a lease excludes other leaders" {
 				t.Fatal(v)
 			}

@@ -93,7 +93,7 @@ func drawUpdate(t *rapid.T, saved raft.Saved) update {
 		c.Lives = saved.Lives + 1
 	}
 	if rapid.IntRange(0, 4).Draw(t, "marker") == 0 {
-		c.LeaseFree = marker(rapid.Bool().Draw(t, "lease free"))
+		c.LeaseFree = new(rapid.Bool().Draw(t, "lease free"))
 	}
 	if rapid.IntRange(0, 2).Draw(t, "commits") == 0 {
 		c.Commit = raft.Index(rapid.Uint64Range(0, uint64(last)).Draw(t, "commit"))

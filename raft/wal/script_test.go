@@ -21,7 +21,8 @@ func hard(term raft.Term, vote raft.NodeID) *raft.HardState {
 	return &raft.HardState{Term: term, VotedFor: vote}
 }
 
-func marker(leaseFree bool) *bool { return &leaseFree }
+//go:fix inline
+func marker(leaseFree bool) *bool { return new(leaseFree) }
 
 // members returns a configuration that no other index or term has, with something in every list.
 func members(index raft.Index, term raft.Term) *raft.Configuration {
@@ -53,7 +54,7 @@ func snapshot(index raft.Index, term raft.Term) *raft.Snapshot {
 
 // script is a workload that covers every kind of update. Each batch ends with one sync.
 var script = [][]update{
-	{{Lives: 1, LeaseFree: marker(true)}},
+	{{Lives: 1, LeaseFree: new(true)}},
 	{{HardState: hard(1, "n1")}},
 	{{Entries: entries(1, 1, 3)}},
 	{{Entries: entries(1, 4, 4), Commit: 2}, {Entries: entries(1, 5, 6)}},
@@ -61,9 +62,9 @@ var script = [][]update{
 	{{Commit: 3}},
 	{{Snapshot: snapshot(3, 1)}}, // keeps 4 and 5
 	{{Entries: entries(2, 6, 9)}, {HardState: hard(3, ""), Snapshot: snapshot(8, 2)}},    // keeps 9
-	{{Entries: entries(3, 10, 11), LeaseFree: marker(false)}},                            //
+	{{Entries: entries(3, 10, 11), LeaseFree: new(false)}},                               //
 	{{HardState: hard(4, "n3"), Snapshot: snapshot(20, 3), Entries: entries(4, 21, 22)}}, // replaces the whole log
-	{{Entries: entries(4, 22, 25), Lives: 2, LeaseFree: marker(true), Commit: 21}},
+	{{Entries: entries(4, 22, 25), Lives: 2, LeaseFree: new(true), Commit: 21}},
 	{{HardState: hard(5, "n1")}},
 }
 

@@ -13,8 +13,8 @@ import (
 )
 
 func TestChangedStateIsWrittenTwice(t *testing.T) {
-	for _, u := range []update{{HardState: hard(2, "n2")}, {Lives: 2}, {LeaseFree: marker(false)}} {
-		h := history{updates: []update{{LeaseFree: marker(true)}, u}}
+	for _, u := range []update{{HardState: hard(2, "n2")}, {Lives: 2}, {LeaseFree: new(false)}} {
+		h := history{updates: []update{{LeaseFree: new(true)}, u}}
 		fs, s := h.run(t, 1)
 		firstCopy := int(s.Size())
 		must(t, s.Write(u), s.Sync())

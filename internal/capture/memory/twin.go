@@ -138,8 +138,8 @@ func (t *twinning) setSubstitute(to, from reflect.Value) {
 // doNothing returns a function of a type, whose results are zero.
 func doNothing(t reflect.Type) reflect.Value {
 	return reflect.MakeFunc(t, func([]reflect.Value) (results []reflect.Value) {
-		for i := range t.NumOut() {
-			results = append(results, reflect.Zero(t.Out(i)))
+		for out := range t.Outs() {
+			results = append(results, reflect.Zero(out))
 		}
 		return results
 	})

@@ -153,8 +153,8 @@ func leadsTo(t reflect.Type, seen map[reflect.Type]bool, matches func(reflect.Ty
 }
 
 func anyField(t reflect.Type, matches func(reflect.StructField) bool) bool {
-	for i := range t.NumField() {
-		if matches(t.Field(i)) {
+	for field := range t.Fields() {
+		if matches(field) {
 			return true
 		}
 	}

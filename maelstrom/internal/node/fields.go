@@ -17,8 +17,8 @@ func checkExported(t reflect.Type, visited map[reflect.Type]bool) error {
 	case reflect.Pointer, reflect.Slice, reflect.Array, reflect.Map:
 		return checkExported(t.Elem(), visited)
 	case reflect.Struct:
-		for i := range t.NumField() {
-			if err := checkField(t, t.Field(i), visited); err != nil {
+		for field := range t.Fields() {
+			if err := checkField(t, field, visited); err != nil {
 				return err
 			}
 		}

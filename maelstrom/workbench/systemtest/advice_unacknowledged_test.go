@@ -1,6 +1,7 @@
 package systemtest
 
 import (
+	"maps"
 	"testing"
 	"time"
 )
@@ -46,9 +47,7 @@ func undoesLateSends(l *logNode) {
 	late, kept := false, map[string][]int{}
 	l.after(time.Second, func() {
 		late = true
-		for key, log := range l.logs {
-			kept[key] = log
-		}
+		maps.Copy(kept, l.logs)
 	})
 	if !l.mended {
 		l.after(settle, func() { l.logs = kept })

@@ -70,8 +70,7 @@ func candidates(t reflect.Type, outer []reflect.Type) (all fields) {
 	if slices.Contains(outer, t) {
 		return nil
 	}
-	for i := range t.NumField() {
-		f := t.Field(i)
+	for f := range t.Fields() {
 		tag := f.Tag.Get("json")
 		name := nameInTag(tag)
 		embedded := embeddedStruct(f)

@@ -17,8 +17,8 @@ func fill(v reflect.Value, next *uint64) {
 	*next = (*next*31 + 10) % (1 << 58)
 	switch v.Kind() {
 	case reflect.Struct:
-		for i := range v.NumField() {
-			fill(v.Field(i), next)
+		for _, field := range v.Fields() {
+			fill(field, next)
 		}
 	case reflect.Slice:
 		v.Set(reflect.MakeSlice(v.Type(), 2, 2))

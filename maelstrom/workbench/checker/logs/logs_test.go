@@ -97,7 +97,7 @@ func send(offset int64, value string) logs.Send {
 // poll returns messages, each written as offset and value: "0a 1b".
 func poll(messages string) logs.Poll {
 	part := logs.Part{Key: "k"}
-	for _, word := range strings.Fields(messages) {
+	for word := range strings.FieldsSeq(messages) {
 		var m logs.Message
 		_, _ = fmt.Sscanf(word, "%d%s", &m.Offset, &m.Value)
 		part.Messages = append(part.Messages, m)

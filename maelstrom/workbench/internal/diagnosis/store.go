@@ -99,9 +99,9 @@ func isUntraceable(m *message) bool {
 
 // answeredBefore returns the last of the reads whose reply was sent before an update, or nil.
 func answeredBefore(reads []*access, update *access) *access {
-	for i := len(reads) - 1; i >= 0; i-- {
-		if reads[i].reply.Sent <= update.Sent {
-			return reads[i]
+	for _, read := range slices.Backward(reads) {
+		if read.reply.Sent <= update.Sent {
+			return read
 		}
 	}
 	return nil

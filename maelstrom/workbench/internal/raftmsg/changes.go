@@ -14,13 +14,13 @@ import (
 // changeNames has the folded names that mark a change of members, as a type or as a member.
 var changeNames = func() map[string]bool {
 	table := map[string]bool{}
-	for _, name := range strings.Fields("config configuration logconfiguration confchange " +
+	for name := range strings.FieldsSeq("config configuration logconfiguration confchange " +
 		"confchangev2 entryconfchange entryconfchangev2 configchange configurationchange " +
 		"changeconfig reconfig reconfigure reconfiguration membership membershipchange " +
 		"changemembership changemembers members voters jointconsensus jointconfig") {
 		table[name] = true
 	}
-	for _, what := range strings.Fields("server node member peer voter learner nonvoter") {
+	for what := range strings.FieldsSeq("server node member peer voter learner nonvoter") {
 		table["add"+what], table["remove"+what] = true, true
 	}
 	return table
@@ -108,7 +108,7 @@ var purposes = func() map[string]Purpose {
 		ForMembers: "member members membership config configuration conf reconfig reconfigure " +
 			"voter voters learner learners peers servers joint join leave evict",
 	} {
-		for _, word := range strings.Fields(words) {
+		for word := range strings.FieldsSeq(words) {
 			table[word] = purpose
 		}
 	}

@@ -36,7 +36,7 @@ func lookUp[T any](table map[string]T, name string) T {
 var kinds = func() map[string]Kind {
 	table := map[string]Kind{"staleterm": StaleTerm}
 	const others = "propose readindex readindexok timeoutnow notamember recovery recoveryok"
-	for _, name := range strings.Fields(others) {
+	for name := range strings.FieldsSeq(others) {
 		table[name] = Other
 	}
 	for _, rpc := range []struct {
@@ -48,12 +48,12 @@ var kinds = func() map[string]Kind {
 		{AppendEntries, AppendReply, "appendentries appendentry"},
 		{InstallSnapshot, SnapshotReply, "installsnapshot"},
 	} {
-		for _, name := range strings.Fields(rpc.names) {
+		for name := range strings.FieldsSeq(rpc.names) {
 			for _, prefix := range []string{"", "raft"} {
 				for _, suffix := range []string{"", "req", "request", "args", "rpc"} {
 					table[prefix+name+suffix] = rpc.request
 				}
-				for _, suffix := range strings.Fields("ok res resp reply response result results") {
+				for suffix := range strings.FieldsSeq("ok res resp reply response result results") {
 					table[prefix+name+suffix] = rpc.reply
 				}
 			}
@@ -161,8 +161,8 @@ var fields = func() map[string]field {
 	table := map[string]field{}
 	// add enters each of the stems with each of the endings. The ending "-" stands for none.
 	add := func(f field, stems, endings string) {
-		for _, stem := range strings.Fields(stems) {
-			for _, ending := range strings.Fields(endings) {
+		for stem := range strings.FieldsSeq(stems) {
+			for ending := range strings.FieldsSeq(endings) {
 				table[string(fold(nil, stem+ending))] = f
 			}
 		}
