@@ -24,9 +24,9 @@ type object struct {
 		PodManagementPolicy      string                `yaml:"podManagementPolicy"`
 		UpdateStrategy           struct{ Type string } `yaml:"updateStrategy"`
 		Replicas                 int
-		Selector                 map[any]any
+		Selector                 map[string]any
 		Template                 struct {
-			Metadata struct{ Labels map[any]any }
+			Metadata struct{ Labels map[string]any }
 			Spec     podSpec
 		}
 		VolumeClaimTemplates []object `yaml:"volumeClaimTemplates"`
@@ -121,7 +121,7 @@ func TestEverySelectorMatchesThePods(t *testing.T) {
 	labels := objects["StatefulSet/maelraft"].Spec.Template.Metadata.Labels
 	for name, o := range objects {
 		selector := o.Spec.Selector
-		if nested, ok := selector["matchLabels"].(map[any]any); ok {
+		if nested, ok := selector["matchLabels"].(map[string]any); ok {
 			selector = nested
 		}
 		if len(selector) == 0 || !maps.Equal(selector, labels) {
