@@ -21,9 +21,6 @@ func hard(term raft.Term, vote raft.NodeID) *raft.HardState {
 	return &raft.HardState{Term: term, VotedFor: vote}
 }
 
-//go:fix inline
-func marker(leaseFree bool) *bool { return new(leaseFree) }
-
 // members returns a configuration that no other index or term has, with something in every list.
 func members(index raft.Index, term raft.Term) *raft.Configuration {
 	return &raft.Configuration{

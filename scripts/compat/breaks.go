@@ -42,7 +42,7 @@ func (r Release) HowToList(name string) string {
 }
 
 func parseBreaks(page []byte, heading string) (breaks Breaks) {
-	tree := parser.New(parser.WithExtensions(extension.TableParser)).Parse(page)
+	tree := parser.New(parser.WithExtensions(extension.NewTableParser())).Parse(page)
 	level := 0 // of the heading, while its section lasts
 	for node := range tree.Children() {
 		switch node := node.(type) {

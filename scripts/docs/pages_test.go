@@ -104,7 +104,7 @@ var (
 func parsePage(markdown string) page {
 	source := []byte(markdown)
 	var p page
-	tree := parser.New(parser.WithExtensions(extension.TableParser)).Parse(source)
+	tree := parser.New(parser.WithExtensions(extension.NewTableParser())).Parse(source)
 	_ = ast.Walk(tree, func(node ast.Node, entering bool) (ast.WalkStatus, error) {
 		if !entering {
 			return ast.WalkContinue, nil
