@@ -71,12 +71,16 @@ func (typed typedTest) injected(t *testing.T) (all []string) {
 		all = append(all, readFile(t, test.Store, store.FaultsFile))
 		for line := range strings.Lines(readFile(t, test.Store, store.HistoryFile)) {
 			if _, event, _ := strings.Cut(line, `"nemesis"`); strings.Contains(event, `"line"`) {
-				all = append(all, event)
+				all = append(all, leaderSeen.ReplaceAllString(event, ""))
 			}
 		}
 	}
 	return all
 }
+
+// leaderSeen matches the leader that a note mentions. A fault at 0 s races with the first poll for
+// it, unless the fault names a role; the nodes or links of the note then show the leader.
+var leaderSeen = regexp.MustCompile(`"leader":"\w+",`)
 
 func wantSameFromAPipe(t *testing.T, flags, plan string) {
 	t.Helper()
