@@ -15,62 +15,59 @@ import (
 // maxMembers is the most fields that a struct is expected to have, as opposed to the keys of a map.
 const maxMembers = 64
 
-// encodings are the values that a snapshot may have got from one call of an encoder.
+// encodings are the texts that a snapshot may have got from one call of an encoder.
 type encodings struct {
-	snapshot []byte
-	// jsons has the whole snapshot, and its members: a struct may have been made for the snapshot.
-	jsons [][]byte
+	// texts has the whole snapshot at "", and each member of a JSON object at "." and its name,
+	// because a struct may have been made for the snapshot.
+	texts     map[string][]byte
+	unmarshal func([]byte, any) error
+	marshal   func(any) ([]byte, error)
 }
 
 func encodingsOf(snapshot []byte) encodings {
-	e := encodings{snapshot: snapshot}
 	var compact, escaped bytes.Buffer
 	if json.Compact(&compact, snapshot) != nil {
-		return e
+		return encodings{map[string][]byte{"": snapshot}, gobUnmarshal, gobMarshal}
 	}
 	json.HTMLEscape(&escaped, compact.Bytes()) // as json.Marshal does
-	e.jsons = [][]byte{escaped.Bytes()}
+	e := encodings{map[string][]byte{"": escaped.Bytes()}, json.Unmarshal, json.Marshal}
 	var members map[string]json.RawMessage
 	if json.Unmarshal(escaped.Bytes(), &members) != nil || len(members) > maxMembers {
 		return e
 	}
-	for _, member := range members {
-		if !isBlank(member) { // which any type would match
-			e.jsons = append(e.jsons, member)
-		}
+	for name, member := range members {
+		e.texts["."+name] = member
 	}
 	return e
 }
 
 // has reports whether an encoder has written the snapshot, or a member, from a value of this type.
-// It compares sizes, because gob writes the entries of a map in any order.
+// A map or a slice must have the given length.
 func (e encodings) has(t reflect.Type, length int) bool {
-	for _, text := range e.jsons {
-		if survives(t, length, text, json.Unmarshal, json.Marshal) {
+	for place, text := range e.texts {
+		if isBlank(text) {
+			continue // any type would match
+		}
+		v, isExact := e.decode(place, t)
+		if isExact && (!memory.IsCollection(t.Kind()) || v.Len() == length) {
 			return true
 		}
 	}
-	return e.jsons == nil && survives(t, length, e.snapshot, gobUnmarshal, gobMarshal)
+	return false
 }
 
-// survives reports whether data passes through a value of a type unchanged. A map or a slice must
-// then have the given length.
-func survives(
-	t reflect.Type, length int, data []byte,
-	unmarshal func([]byte, any) error, marshal func(any) ([]byte, error),
-) (same bool) {
+// decode returns a text as a value of a type, and reports whether that value gives the text again.
+// It compares tallies, because gob writes the entries of a map in any order.
+func (e encodings) decode(place string, t reflect.Type) (_ reflect.Value, isExact bool) {
+	v := reflect.New(t)
 	_ = try(func() { // the type may have methods of the user
-		v := reflect.New(t)
-		if unmarshal(data, v.Interface()) != nil {
+		if e.unmarshal(e.texts[place], v.Interface()) != nil {
 			return
 		}
-		if memory.IsCollection(t.Kind()) && v.Elem().Len() != length {
-			return
-		}
-		again, err := marshal(v.Interface())
-		same = err == nil && len(again) == len(data)
+		again, err := e.marshal(v.Interface())
+		isExact = err == nil && tallyOf(again) == tallyOf(e.texts[place])
 	})
-	return same
+	return v.Elem(), isExact
 }
 
 func gobUnmarshal(data []byte, v any) error {

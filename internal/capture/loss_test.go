@@ -363,3 +363,22 @@ func TestSnapshotThatSkipsZeroElementsIsNoStub(t *testing.T) {
 	f["a"] = false
 	wantLoss(t, "no flag is set", afterWrite(source), "")
 }
+
+// settings has exported fields that are no state, and a snapshot of only its map.
+type settings struct {
+	Dir, Address string
+	values       map[string]string
+}
+
+func (s *settings) Snapshot() []byte { return plainJSON.write(s.values) }
+
+func (s *settings) Restore(b []byte) error { panic("the twin lacks the program") }
+
+func TestSnapshotOfAnySizeIsNotTakenForTheMachine(t *testing.T) {
+	for size := range 64 {
+		s := &settings{}
+		source := Of(s)
+		s.values = map[string]string{"k": strings.Repeat("v", size)}
+		wantLoss(t, fmt.Sprint("size ", size), afterWrite(source), "")
+	}
+}

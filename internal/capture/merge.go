@@ -30,24 +30,6 @@ const (
 	repeatBytes = 16 << 20
 )
 
-// tally counts each byte value, so it does not depend on the order in which a map was written.
-type tally [256]int64
-
-// Write implements io.Writer.
-func (t *tally) Write(b []byte) (int, error) {
-	for _, value := range b {
-		t[value]++
-	}
-	return len(b), nil
-}
-
-func (t *tally) size() (bytes int64) {
-	for _, count := range t {
-		bytes += count
-	}
-	return bytes
-}
-
 // restoring is the last restore of a Source.
 type restoring struct {
 	given      *tally // nil if a wrapper has called the machine directly
@@ -63,8 +45,7 @@ func (s *Source) Restore(state []byte) error {
 	if twin := s.restoring.twin; twin != nil {
 		return s.restoreTwin(twin, state, false)
 	}
-	s.restoring = restoring{given: &tally{}}
-	_, _ = s.restoring.given.Write(state)
+	s.restoring = restoring{given: new(tallyOf(state))}
 	return s.machine.Restore(state)
 }
 

@@ -18,8 +18,8 @@ func (l *lossCheck) checkRestores(s *Source, snapshot []byte, mayStream bool) er
 		l.isRestoreChecked = true // Restore may do its work through what the twin lacks
 		return nil
 	}
-	var given, empty tally
-	_, _ = given.Write(snapshot)
+	given := tallyOf(snapshot)
+	var empty tally
 	source := s.unchecked(twin)
 	err := callTwin(0, func() (err error) {
 		empty, err = source.tally(mayStream)
