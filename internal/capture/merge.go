@@ -1,6 +1,7 @@
 package capture
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -18,7 +19,7 @@ import (
 // So a machine that had data is captured again after Restore. Other bytes prove nothing, because an
 // encoding may vary, and another version may have written the snapshot. They only lead to an
 // experiment: a twin restores the same snapshot. If the two machines steadily give different bytes,
-// the cause is what the running one has kept.
+// the cause is what the running one has kept. merge_decoded.go judges a machine without a twin.
 
 // ErrMerged means that Restore has kept a part of the previous state.
 var ErrMerged = errors.New("its method Restore keeps a part of the old state")
@@ -34,7 +35,9 @@ const (
 type restoring struct {
 	given      *tally // nil if a wrapper has called the machine directly
 	isStreamed bool
-	twin       Machine // takes the place of the machine during the experiment
+	// During an experiment, one of these gets the snapshot in place of the machine.
+	twin Machine
+	copy *bytes.Buffer
 }
 
 // Restore calls the Restore of the machine.
@@ -44,6 +47,10 @@ func (s *Source) Restore(state []byte) error {
 	}
 	if twin := s.restoring.twin; twin != nil {
 		return s.restoreTwin(twin, state, false)
+	}
+	if to := s.restoring.copy; to != nil {
+		to.Write(state)
+		return nil
 	}
 	s.restoring = restoring{given: new(tallyOf(state))}
 	return s.machine.Restore(state)
@@ -57,6 +64,10 @@ func (s *Source) RestoreStream(r io.Reader) error {
 	if twin, ok := s.restoring.twin.(Streamer); ok {
 		return callTwin(s.restoring.given.size(), func() error { return twin.RestoreStream(r) })
 	}
+	if to := s.restoring.copy; to != nil {
+		_, err := to.ReadFrom(r)
+		return err
+	}
 	s.restoring = restoring{given: &tally{}, isStreamed: true}
 	return s.streamer.RestoreStream(io.TeeReader(r, s.restoring.given))
 }
@@ -69,13 +80,20 @@ func (s *Source) Replace(isUsed bool, restore func() error) error {
 		return restore()
 	}
 	hadData := isUsed || s.startsWithEntries()
+	oldMaps := memory.ReadMaps(s.machine)
 	s.restoring = restoring{}
 	if err := restore(); err != nil || s.restoring.given == nil {
 		return err
 	}
 	given := *s.restoring.given
 	s.loss.isLarge = given.size() > maxProbeBytes
-	if !hadData || s.twinForRestore() == nil {
+	if !hadData {
+		return nil
+	}
+	twin := s.twinForRestore()
+	inPlace := memory.ReadMaps(s.machine).InPlaceSince(oldMaps)
+	mayNotFit := s.restoring.isStreamed && s.loss.isLarge // a Streamer needs no copy in memory
+	if twin == nil && (len(inPlace) == 0 || mayNotFit) {
 		return nil
 	}
 	if alive := s.alive.Load(); alive != nil {
@@ -85,7 +103,10 @@ func (s *Source) Replace(isUsed bool, restore func() error) error {
 	if err != nil || kept == given {
 		return nil // the next snapshot reports an error
 	}
-	return s.compareWithTwin(restore, given, kept)
+	if twin == nil {
+		return s.compareDecoded(restore, inPlace)
+	}
+	return s.compareWithTwin(twin, restore, given, kept)
 }
 
 // startsWithEntries reports whether the initial state has a map with entries, which a command may
@@ -101,11 +122,7 @@ func (s *Source) tally(mayStream bool) (t tally, err error) {
 }
 
 // compareWithTwin returns an error if the machine has kept what a twin does not have.
-func (s *Source) compareWithTwin(restore func() error, given, kept tally) error {
-	twin := s.twinForRestore()
-	if twin == nil {
-		return nil
-	}
+func (s *Source) compareWithTwin(twin Machine, restore func() error, given, kept tally) error {
 	s.restoring.twin = twin
 	err := restore()
 	s.restoring.twin = nil
@@ -152,7 +169,7 @@ func mergeError(fields []string) error {
 	var where string
 	if len(fields) > 0 {
 		slices.Sort(fields)
-		where = ", in " + strings.Join(fields, ", ")
+		where = ", in " + strings.Join(slices.Compact(fields), ", ")
 	}
 	return fmt.Errorf("%w%s; let it decode into a new value, because json.Unmarshal and gob keep "+
 		"what the snapshot lacks", ErrMerged, where)

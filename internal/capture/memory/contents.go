@@ -67,6 +67,14 @@ func ContentsOf(parts []*Part) Contents {
 	return c
 }
 
+// ContentsWith returns the contents that a part would have with another value.
+func (p *Part) ContentsWith(v reflect.Value) Contents {
+	var r reader
+	defer r.unlock()
+	r.add(&Part{Path: p.Path, Value: v})
+	return ContentsOf(r.parts)
+}
+
 // ReadContents returns the contents of a machine, or nil if its memory cannot be read now.
 func ReadContents(m any) (c Contents) {
 	Read(m, func(parts []*Part) { c = ContentsOf(parts) })
