@@ -33,8 +33,12 @@ type coverage struct {
 func (l *lossCheck) checkBlank(s *Source, mayStream bool) error {
 	var changed memory.Contents
 	var leaves []*memory.Part
+	var hasCollection bool
 	memory.Read(s.machine, func(parts []*memory.Part) {
 		changed = memory.ContentsOf(parts).ChangedFrom(l.initial)
+		hasCollection = slices.ContainsFunc(parts, func(p *memory.Part) bool {
+			return memory.IsCollection(p.Value.Kind()) || p.HasSyncMap()
+		})
 		leaves = slices.DeleteFunc(parts, func(p *memory.Part) bool { return !p.IsLeaf() })
 	})
 	var stores []string
@@ -47,7 +51,9 @@ func (l *lossCheck) checkBlank(s *Source, mayStream bool) error {
 	if l.coverage == nil {
 		l.coverage = s.findCoverage(leaves, mayStream)
 	}
-	lost := l.coverage.lostOf(changed, leaves)
+	// A number proves little: it may count the calls, or have a default that is not zero. So it
+	// counts only in a machine that has shown no other data.
+	lost := l.coverage.lostOf(changed, hasCollection || l.hasHadData())
 	if l.coverage.isStub {
 		lost = append(lost, stores...)
 	}
@@ -80,11 +86,8 @@ func (s *Source) findCoverage(leaves []*memory.Part, mayStream bool) *coverage {
 }
 
 // lostOf returns those of the changed parts that a blank snapshot would lose.
-func (c *coverage) lostOf(changed memory.Contents, leaves []*memory.Part) []string {
-	// A number proves little: it may count the calls, or have a default that is not zero.
-	numbersCount := c.isStub && !slices.ContainsFunc(leaves, func(p *memory.Part) bool {
-		return memory.IsCollection(p.Value.Kind())
-	})
+func (c *coverage) lostOf(changed memory.Contents, hasOtherData bool) []string {
+	numbersCount := c.isStub && !hasOtherData
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(changed)), func(path string) bool {
 		if changed[path].Length == 0 {
 			return !numbersCount

@@ -148,6 +148,9 @@ func (l *lossCheck) learnFrom(m Machine, snapshot []byte) {
 	}
 }
 
+// hasHadData reports whether a snapshot of a changed machine has not been blank.
+func (l *lossCheck) hasHadData() bool { return len(l.isEncoded) > 0 }
+
 func (l *lossCheck) notRebuilt(omitted map[string]bool) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(omitted)), func(path string) bool {
 		return l.isRebuilt[path]

@@ -8,6 +8,7 @@ import (
 	"io"
 	"math"
 	"os"
+	"path/filepath"
 	"runtime"
 	"strings"
 	"sync"
@@ -179,7 +180,8 @@ func TestStubFailsIfTheMachineHasData(t *testing.T) {
 		wantLoss(t, "a cycle", stubErr(&ring{}, blank, func(r **ring) { (*r).next = *r }),
 			"stub.calls")
 		store := func(m **sync.Map) { (*m).Store(1, 1) }
-		wantLoss(t, "a sync.Map", stubErr(&sync.Map{}, blank, store), "stub.calls, stub.state")
+		wantLoss(t, "a sync.Map", stubErr(&sync.Map{}, blank, store), "stub.state")
+		wantLoss(t, "an empty sync.Map", stubErr(&sync.Map{}, blank, func(**sync.Map) {}), "")
 		wantLoss(t, "a file", stubErr(os.Stdin, blank, func(**os.File) {}), "stub.calls, stub.state")
 	}
 }
@@ -380,5 +382,60 @@ func TestSnapshotOfAnySizeIsNotTakenForTheMachine(t *testing.T) {
 		source := Of(s)
 		s.values = map[string]string{"k": strings.Repeat("v", size)}
 		wantLoss(t, fmt.Sprint("size ", size), afterWrite(source), "")
+	}
+}
+
+// messages has values with the unexported fields that protobuf generates.
+type messages map[string]*struct {
+	ID            string
+	sizeCache     int32
+	unknownFields []byte
+}
+
+func (m messages) Snapshot() []byte       { return plainJSON.write(m) }
+func (m messages) Restore(b []byte) error { return json.Unmarshal(b, &m) }
+
+func TestSizeOfAProtobufMessageIsNoState(t *testing.T) {
+	m := messages{}
+	source := Of(m)
+	if err := m.Restore([]byte(`{"a":{"ID":"a"}}`)); err != nil {
+		t.Fatal(err)
+	}
+	m["a"].sizeCache = 3
+	wantLoss(t, "after proto.Marshal", snapshotErr(source), "")
+	m["a"].unknownFields = []byte{1}
+	wantLoss(t, "with unknown fields", snapshotErr(source), "messages[].unknownFields")
+}
+
+// byPath has its state in a file, which it opens for each call.
+type byPath struct {
+	path    string
+	applied int
+}
+
+func (m *byPath) Snapshot() []byte {
+	file, err := os.OpenFile(m.path, os.O_CREATE, 0o600)
+	if err != nil {
+		panic(err)
+	}
+	defer file.Close()
+	return written(io.ReadAll(file))
+}
+
+func (m *byPath) Restore(b []byte) error { return os.WriteFile(m.path, b, 0o600) }
+
+func TestStoreThatHasBeenEmptiedIsNoStub(t *testing.T) {
+	t.Chdir(t.TempDir())
+	m := &byPath{path: "state"}
+	source := Of(m)
+	for _, state := range []string{`{"a":1}`, "{}"} {
+		if err := m.Restore([]byte(state)); err != nil {
+			t.Fatal(err)
+		}
+		m.applied++
+		wantLoss(t, state, snapshotErr(source), "")
+	}
+	if files, _ := filepath.Glob("*"); len(files) != 1 {
+		t.Errorf("a twin has created a file: %q", files)
 	}
 }

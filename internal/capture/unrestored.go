@@ -52,4 +52,4 @@ func (s *Source) isUnchanged(twin *Source, ofTwin, ofMachine tally, mayStream bo
 }
 
 // doubtsRestore reports whether the machine has had data, and checkRestores has not passed.
-func (l *lossCheck) doubtsRestore() bool { return len(l.isEncoded) > 0 && !l.isRestoreChecked }
+func (l *lossCheck) doubtsRestore() bool { return l.hasHadData() && !l.isRestoreChecked }

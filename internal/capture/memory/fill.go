@@ -27,7 +27,7 @@ func fill(v reflect.Value, isDeep bool) {
 				fill(field, false)
 			}
 		}
-	case v.Kind() == reflect.String:
+	case v.Kind() == reflect.String && v.Len() == 0: // a setting may name a file or a host
 		v.SetString("x")
 	case v.Kind() == reflect.Bool:
 		v.SetBool(true)

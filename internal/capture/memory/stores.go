@@ -39,8 +39,17 @@ func isStandardStream(v reflect.Value) bool {
 	return v.Interface() == os.Stdout || v.Interface() == os.Stderr
 }
 
+// HasSyncMap reports whether a part has a sync.Map among its fields, which is no part itself.
+func (p *Part) HasSyncMap() bool {
+	return !p.IsLeaf() && anyField(p.Value.Type(), func(f reflect.StructField) bool {
+		return !isTagged(f) && isSyncMap(f.Type)
+	})
+}
+
+func isSyncMap(t reflect.Type) bool { return pointee(t) == reflect.TypeFor[sync.Map]() }
+
 func isFilledSyncMap(v reflect.Value) bool {
-	if pointee(v.Type()) != reflect.TypeFor[sync.Map]() || !follow(v).IsValid() {
+	if !isSyncMap(v.Type()) || !follow(v).IsValid() {
 		return false
 	}
 	for range follow(v).Addr().Interface().(*sync.Map).Range {

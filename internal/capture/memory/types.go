@@ -47,7 +47,13 @@ func isCloser(t reflect.Type) bool { return t.Implements(reflect.TypeFor[io.Clos
 
 // isExempt reports whether the declaration of a field says that it holds no state.
 func isExempt(f reflect.StructField) bool {
-	return isTagged(f) || f.Name == "_" || isTool(f.Type)
+	return isTagged(f) || f.Name == "_" || isTool(f.Type) || isProtobufCache(f)
+}
+
+// isProtobufCache reports whether a field is the one that proto.Marshal sets in a message. That
+// code is generated, so its author cannot tag it.
+func isProtobufCache(f reflect.StructField) bool {
+	return f.Name == "sizeCache" && f.Type == reflect.TypeFor[int32]()
 }
 
 func isTagged(f reflect.StructField) bool { return f.Tag.Get("json") == "-" }
