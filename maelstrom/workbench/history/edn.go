@@ -3,6 +3,7 @@ package history
 import (
 	"bufio"
 	"encoding/json"
+	"encoding/json/jsontext"
 	"errors"
 	"fmt"
 	"io"
@@ -251,7 +252,7 @@ func (d *ednReader) pairs(depth int) error {
 
 // quote appends s as a JSON string.
 func (d *ednReader) quote(s string) {
-	d.json = append(d.json, marshal(s)...)
+	d.json, _ = jsontext.AppendQuote(d.json, s) // it replaces bytes that are not UTF-8
 }
 
 // str translates the rest of a string. EDN has the same escapes as JSON, but also allows raw line
