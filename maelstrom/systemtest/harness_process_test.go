@@ -7,8 +7,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime/debug"
-	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -16,6 +14,7 @@ import (
 
 	"go.uber.org/goleak"
 
+	"maelraft/internal/testbuild"
 	"maelraft/internal/testcache"
 	"maelraft/maelstrom"
 	"maelraft/maelstrom/internal/base/testdir"
@@ -49,12 +48,6 @@ func runTests(m *testing.M) int {
 	return code
 }
 
-// isBuiltWith reports whether the tests were built with a flag, such as -race.
-func isBuiltWith(flag string) bool {
-	info, ok := debug.ReadBuildInfo()
-	return ok && slices.Contains(info.Settings, debug.BuildSetting{Key: flag, Value: "true"})
-}
-
 // programPath builds the program when the first test needs it.
 var programPath = sync.OnceValue(func() string {
 	path := filepath.Join(programDir, "maelraft")
@@ -62,7 +55,7 @@ var programPath = sync.OnceValue(func() string {
 	// With the flags of the tests nothing is compiled twice, and the race detector checks the real
 	// processes too.
 	for _, name := range []string{"-race", "-trimpath"} {
-		if isBuiltWith(name) {
+		if testbuild.Has(name) {
 			args = append(args, name)
 		}
 	}

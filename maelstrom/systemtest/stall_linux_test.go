@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"maelraft/internal/short"
+	"maelraft/internal/testbuild"
 	"maelraft/kv"
 	"maelraft/raft"
 	"maelraft/raft/driver"
@@ -25,7 +26,7 @@ import (
 // machine affects both alike.
 func TestLongRequestsDoNotDelayOthers(t *testing.T) {
 	short.Skip(t, "replicates many requests of a megabyte")
-	if isBuiltWith("-race") {
+	if testbuild.Has("-race") {
 		t.Skip("the test bounds CPU time, which the race detector multiplies")
 	}
 	synctest.Test(t, func(t *testing.T) {

@@ -6,6 +6,8 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+
+	"maelraft/internal/testbuild"
 )
 
 func TestNestingLimits(t *testing.T) {
@@ -58,6 +60,9 @@ func TestSizeLimitCountsDecompressedBytes(t *testing.T) {
 
 // The test is not parallel, because it counts the allocations of the whole process.
 func TestMemoryIsLinear(t *testing.T) {
+	if testbuild.Has("-race") {
+		t.Skip("the test bounds allocations, and the race detector drops the buffers of sync.Pool")
+	}
 	const bytesPerByte = 200
 	for name, item := range map[string]string{
 		"keys":    `{{"\"\\" {:a "<"}} 1}`,
