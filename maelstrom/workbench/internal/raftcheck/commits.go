@@ -33,10 +33,21 @@ func (c *checker) replicated(n *node, r *reign, m *message) {
 				"with %v, which replaces a committed entry.",
 			c.commit.by.From, c.commit.position, c.commit.inTerm, n.name, m.Term, end)
 	}
-	if m.LeaderCommit.N > max(r.commit.index, c.initial) {
+	if m.LeaderCommit.N > max(r.commit.index, c.initial) && !c.repeatsLaterCommit(n, r, m) {
 		c.checkCommit(n, r, m)
 		c.recordCommit(r, m)
 	}
+}
+
+// repeatsLaterCommit reports whether a deposed leader only sends a commit index that it has learned
+// in a later term. In hashicorp/raft, a goroutine that replicates may outlast its term, and reads
+// the node's current log and commit index.
+func (c *checker) repeatsLaterCommit(n *node, r *reign, m *message) bool {
+	if c.premise == PaperRaft {
+		return false
+	}
+	isDeposed := max(n.leaderTerm, n.reign.term) > r.term
+	return isDeposed && r.justified < m.LeaderCommit.N && m.LeaderCommit.N <= n.knownUpTo
 }
 
 // recordCommit records a leader's new commit index, and checks the later leaders against it.

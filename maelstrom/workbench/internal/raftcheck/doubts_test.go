@@ -333,3 +333,30 @@ func TestElectionWithoutLogsMayNotBeRaft(t *testing.T) {
 		}
 	}
 }
+
+func TestDeposedLeaderMayRepeatALaterCommit(t *testing.T) {
+	last := position{2, 2}
+	for name, commitInTermTwo := range map[string]func(*script){
+		"another leader": func(s *script) {
+			s.elect("n2", 2, one, "n1", "n3")
+			s.accept(s.offer("n2", "n1", 2, one, 0, 2))
+			s.accept(s.offer("n2", "n1", 2, last, 2))
+		},
+		"it leads again": func(s *script) {
+			s.elect("n1", 2, one, "n2", "n3")
+			s.accept(s.offer("n1", "n2", 2, one, 1, 2))
+		},
+	} {
+		for commit, isBroken := range map[int64]bool{2: false, 3: true} {
+			s := startedByAll()
+			commitInTermTwo(s)
+			s.offer("n1", "n3", 1, empty, commit, 1, 2, 2)
+			if got := warnings(t, s, plainTest); (len(got) > 0) != isBroken {
+				t.Errorf("%s, leaderCommit %d: %v", name, commit, got)
+			}
+			if len(warnings(t, s, Cluster{Premise: PaperRaft})) == 0 {
+				t.Errorf("%s: the paper's Raft may do that too", name)
+			}
+		}
+	}
+}
