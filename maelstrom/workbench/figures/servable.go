@@ -127,11 +127,15 @@ func (m *Facts) Denied(ops []*history.Op) bool {
 	wasHit := func(o *history.Op) bool {
 		return !o.Served() && !s.isUndisturbed(o.Node, Span{o.Invoked.Time, o.Returned.Time})
 	}
-	wastedChance := func(o *history.Op) bool {
-		from := min(o.Invoked.Time, o.Returned.Time-s.election)
-		return !o.Served() && s.isUndisturbed(o.Node, Span{from, o.Returned.Time})
-	}
+	wastedChance := func(o *history.Op) bool { return !o.Served() && m.HadTime(o, s.election) }
 	return slices.ContainsFunc(m.Ops, wasHit) && !slices.ContainsFunc(ops, wastedChance)
+}
+
+// HadTime reports whether a request's node was connected, without a severe fault, throughout the
+// request and for a time before its end.
+func (m *Facts) HadTime(o *history.Op, span time.Duration) bool {
+	from := min(o.Invoked.Time, o.Returned.Time-span)
+	return m.Servability.isUndisturbed(o.Node, Span{from, o.Returned.Time})
 }
 
 // isUndisturbed reports whether a node was connected throughout a time, without a severe fault.

@@ -75,9 +75,7 @@ func (r *Run) Finish(ctx context.Context) (f Finals, err error) {
 	f.Down = r.Down
 	begun := time.Now()
 	err = r.phase(ctx, func(ctx context.Context) {
-		if err := r.cluster.Heal(ctx); err != nil {
-			r.fail(fmt.Errorf("healing the faults failed: %w", err))
-		}
+		r.heal(ctx)
 		clock.Sleep(ctx, r.Settle)
 		if s, ok := r.workload.(Scripted); ok {
 			r.runScripts(ctx, s, &f)
@@ -92,6 +90,12 @@ func (r *Run) Finish(ctx context.Context) (f Finals, err error) {
 	})
 	f.Seconds = time.Since(begun).Seconds()
 	return f, err
+}
+
+func (r *Run) heal(ctx context.Context) {
+	if err := r.cluster.Heal(ctx); err != nil {
+		r.fail(fmt.Errorf("healing the faults failed: %w", err))
+	}
 }
 
 // finalNodes returns the node of each client that performs the final operations.

@@ -4,8 +4,10 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+	"time"
 
 	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/internal/options"
 )
 
 // refusing is a node that refuses all requests of lin-kv.
@@ -52,5 +54,31 @@ func TestFaultsExcuseOnlyThatNothingSucceeded(t *testing.T) {
 				t.Errorf("got %s, want %s", got, c.want)
 			}
 		})
+	}
+}
+
+// The first leader of Maelstrom's tutorial takes up to 4 s.
+func TestLoadBeforeTheFirstElectionIsNotInvalid(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		election time.Duration
+		options  Flags
+		want     checker.Verdict
+	}{
+		{4 * time.Second, Flags{TimeLimit: 2}, checker.Unknown},
+		{4 * time.Second, Flags{TimeLimit: 2, Nemesis: "partition"}, checker.Unknown},
+		{4 * time.Second, Flags{TimeLimit: 2, MaelstromQuirks: true}, checker.Invalid},
+		{8 * time.Second, Flags{TimeLimit: 2}, checker.Invalid},
+		{8 * time.Second, Flags{TimeLimit: 7}, checker.Invalid},
+	} {
+		serving := (&lossyDisk{forgets: forgetsNothing}).serving(options.LinKV)
+		node := func(n *sketch) {
+			serving(n)
+			refusingFor(c.election, 11)(n)
+		}
+		r, text := mistake{node: node, options: c.options}.run(t, options.LinKV)
+		if r.Verdict != c.want {
+			t.Errorf("with an election of %v, want %s:\n%s", c.election, c.want, text)
+		}
 	}
 }

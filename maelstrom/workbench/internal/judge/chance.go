@@ -3,20 +3,16 @@ package judge
 import (
 	"math"
 	"slices"
-	"time"
 
 	"maelraft/maelstrom/workbench/history"
+	"maelraft/maelstrom/workbench/load"
 )
 
 // This file keeps the bench from blaming a node for bad luck. In a short test, the few requests of
 // a type may all come during an election, or go to followers that refuse them.
 
-const (
-	// leastChance is the probability below which bad luck is no explanation.
-	leastChance = 1e-4
-	// firstElection is how long after its start a correct cluster may answer no request.
-	firstElection = 5 * time.Second
-)
+// leastChance is the probability below which bad luck is no explanation.
+const leastChance = 1e-4
 
 // mayBeChance reports whether a correct cluster may have left some operations of one function
 // unserved, because they have failed no more often than the other requests of the load.
@@ -30,18 +26,27 @@ func mayBeChance(tried []*history.Op, h *history.History) bool {
 	}
 	others := workingOthers(tried[0].Entry().F, h.Ops)
 	if len(others) == 0 && len(failed) == len(tried) {
-		return false // no type of request has worked
+		// No type of request has worked, so only the first election can explain that.
+		return hasStartedLate(h) && !slices.ContainsFunc(tried, func(o *history.Op) bool {
+			return o.Code != history.Unavailable || o.Invoked.Time >= load.FirstElection
+		})
 	}
 	// Laplace's estimate is never 0 or 1.
 	rate := float64(len(unserved(others))+1) / float64(len(others)+2)
 	return tailBound(len(failed), len(tried), rate) >= leastChance
 }
 
+// hasStartedLate reports whether a cluster of lin-kv has served its first request after the load.
+func hasStartedLate(h *history.History) bool {
+	first := slices.IndexFunc(h.Ops, (*history.Op).Served)
+	return h.Workload == "lin-kv" && first >= 0 && h.Ops[first].Phase == history.Final
+}
+
 // hangs reports whether no operation has got a reply, although not all came before an election.
 func hangs(ops []*history.Op, workload string) bool {
 	hasReply := func(o *history.Op) bool { return o.Code != history.Timeout }
 	isLate := func(o *history.Op) bool {
-		return workload != "lin-kv" || o.Invoked.Time >= firstElection
+		return workload != "lin-kv" || o.Invoked.Time >= load.FirstElection
 	}
 	return !slices.ContainsFunc(ops, hasReply) && slices.ContainsFunc(ops, isLate)
 }
@@ -50,14 +55,14 @@ func hangs(ops []*history.Op, workload string) bool {
 // the load. A function that never works says nothing about luck.
 func workingOthers(f string, ops []*history.Op) []*history.Op {
 	isFinal := func(o *history.Op) bool { return o.Phase == history.Final }
-	load := slices.DeleteFunc(slices.Clone(ops), isFinal)
+	ofLoad := slices.DeleteFunc(slices.Clone(ops), isFinal)
 	works := map[string]bool{}
-	for _, o := range load {
+	for _, o := range ofLoad {
 		if o.Served() && o.Entry().F != f {
 			works[o.Entry().F] = true
 		}
 	}
-	return slices.DeleteFunc(load, func(o *history.Op) bool { return !works[o.Entry().F] })
+	return slices.DeleteFunc(ofLoad, func(o *history.Op) bool { return !works[o.Entry().F] })
 }
 
 // tailBound returns Chernoff's upper bound on the probability that at least k of n requests fail,

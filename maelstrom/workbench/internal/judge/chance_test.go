@@ -18,7 +18,9 @@ func TestWhichFailuresMayBeChance(t *testing.T) {
 		often("write") + "cas timeout, cas mismatch":      true,
 		"cas unavailable":                                 false,
 		"cas unavailable, cas mismatch":                   true,
-		"cas unavailable, read final":                     false,
+		"cas unavailable, read final":                     true, // the first leader came late
+		"cas unavailable, cas timeout, read final":        false,
+		often("cas unavailable") + "read final":           false,
 		"cas unavailable, write unavailable":              false,
 		refusing + often("cas mismatch, cas unavailable"): true,
 		refusing + often("cas unavailable"):               false,
@@ -32,9 +34,10 @@ func TestWhichFailuresMayBeChance(t *testing.T) {
 			t.Errorf("%.80s: got %v", script, got)
 		}
 	}
-	h := historyOf("write, cas timeout")
-	if mayBeChance(h.Ops[1:], h) {
-		t.Error("a workload without elections may time out")
+	for _, script := range []string{"write, cas timeout", "cas unavailable, read final"} {
+		if h := historyOf(script); mayBeChance(withoutSuccess(h.Ops)[0], h) {
+			t.Errorf("%s: a workload without elections is excused", script)
+		}
 	}
 }
 

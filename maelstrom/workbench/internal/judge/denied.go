@@ -8,6 +8,7 @@ import (
 	"maelraft/maelstrom/workbench/checker/isolation"
 	"maelraft/maelstrom/workbench/history"
 	"maelraft/maelstrom/workbench/internal/subject"
+	"maelraft/maelstrom/workbench/load"
 )
 
 // This file keeps the bench from blaming a node for faults under which a correct node may serve
@@ -24,11 +25,24 @@ func saysNothingSucceeded(c cause) bool {
 func (e *Evidence) excusesFailures() bool {
 	switch {
 	case !e.isFile:
-		return e.load().Denied(neverSucceeded(e.load().Ops)) || e.stoppedAfterLoss()
+		return e.load().Denied(e.unexplainedFailures()) || e.stoppedAfterLoss()
 	case e.stored.Run != nil:
 		return e.stored.Run.WasDenied()
 	}
 	return e.stored.MayLackItsEnd // the success may be in the missing part
+}
+
+// unexplainedFailures returns the requests of the load whose type never succeeded. If the cluster
+// has served only after the load, the faults may have left it no time for its first election. The
+// refusals that this can explain are left out.
+func (e *Evidence) unexplainedFailures() []*history.Op {
+	failed := neverSucceeded(e.load().Ops)
+	if !hasStartedLate(e.History) {
+		return failed
+	}
+	return slices.DeleteFunc(failed, func(o *history.Op) bool {
+		return o.Code == history.Unavailable && !e.load().HadTime(o, load.FirstElection)
+	})
 }
 
 // stoppedAfterLoss reports whether the nodes may have stopped serving because wipes have taken

@@ -109,3 +109,29 @@ func TestDenialAdvisesALongerTestIfAllClientsWaited(t *testing.T) {
 		}
 	}
 }
+
+func TestFaultsMayLeaveNoTimeForTheFirstElection(t *testing.T) {
+	t.Parallel()
+	cutAt := func(at time.Duration) edit {
+		return func(e *Evidence) {
+			isolated(e)
+			e.History.Workload = "lin-kv"
+			e.Facts.Phases[1].At = at
+		}
+	}
+	refused, early := often("read unavailable")+"read final", cutAt(load.FirstElection)
+	for name, c := range map[string]struct {
+		e    *Evidence
+		want bool
+	}{
+		"cut before it":      {evidenceOf(refused, early), true},
+		"cut after it":       {evidenceOf(refused, cutAt(load.FirstElection+time.Second)), false},
+		"another error":      {evidenceOf(often("read timeout")+"read final", early), false},
+		"no leader at all":   {evidenceOf(often("read unavailable"), early), false},
+		"a leader has shown": {evidenceOf("write,"+refused, early), false},
+	} {
+		if got := c.e.excusesFailures(); got != c.want {
+			t.Errorf("%s: got %v", name, got)
+		}
+	}
+}

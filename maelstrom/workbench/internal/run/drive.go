@@ -15,6 +15,7 @@ import (
 	"maelraft/maelstrom/workbench/network"
 	"maelraft/maelstrom/workbench/report"
 	"maelraft/maelstrom/workbench/workload"
+	"maelraft/maelstrom/workbench/workload/linkv"
 )
 
 // loadTarget adapts the bench to the interface that package load needs.
@@ -135,10 +136,25 @@ func (b *bench) drive(ctx context.Context) error {
 	if !ends || b.remote != nil {
 		b.net = b.messages()
 	}
-	if err != nil || ends {
+	switch {
+	case err != nil:
 		return err
+	case ends:
+		return b.awaitFirstLeader(ctx)
 	}
 	return b.runFinals(ctx)
+}
+
+// awaitFirstLeader shows the judge whether a cluster that has refused its whole load was only late.
+func (b *bench) awaitFirstLeader(ctx context.Context) error {
+	t := b.Test
+	needsSuccess := !t.Rules.SafetyOnly && len(t.Load.Scenarios) == 0
+	if !t.Load.NeedsMajority || t.Rules.Quirks || !needsSuccess || !b.load.WasRefused() {
+		return nil
+	}
+	b.net = b.messages()
+	b.out.Doing("Load finished, and nothing was served. Waiting for a leader ...")
+	return b.load.AwaitService(ctx, func() workload.Operation { return &linkv.Read{} })
 }
 
 // runFinals heals the faults and runs the final operations.
