@@ -24,6 +24,8 @@ type episode struct {
 	Links network.Grudge
 	// Guess says which nodes the fault has hit because no leader was known, or is "".
 	Guess string
+	// FollowsLoad is set for the kill between the load and the final operations.
+	FollowsLoad bool
 
 	// lacksLeader is set if the user has named the leader as its target, and none is known.
 	lacksLeader bool

@@ -62,10 +62,13 @@ func (m *Facts) CountFaults(requested []string, f Figures, routed bool) Faults {
 		c.Effective[name] = 0
 	}
 	for _, p := range m.Phases {
-		if p.StartsFault() && p.At <= m.End && (!routed || m.hasActed(p)) {
+		if !p.StartsFault() || p.At > m.End && !p.Begun.FollowsLoad {
+			continue
+		}
+		if !routed || m.hasActed(p) {
 			c.Effective[p.Begun.Fault]++
 		}
-		if p.StartsFault() && p.At <= m.End && p.Begun.Guess != "" {
+		if p.Begun.Guess != "" {
 			c.Guesses = append(c.Guesses, p.Begun.Guess)
 		}
 	}

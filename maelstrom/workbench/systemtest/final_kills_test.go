@@ -157,7 +157,7 @@ func TestCorrectRaftIsNeverInvalidUnderKills(t *testing.T) {
 	})
 }
 
-func TestKillOfAllFollowsKillsThatSpareANode(t *testing.T) {
+func TestKillOfAllFollowsRandomKills(t *testing.T) {
 	t.Parallel()
 	const line = "end      end      kill       all"
 	test := func(o Flags) (r Result, plan string) {
@@ -169,11 +169,11 @@ func TestKillOfAllFollowsKillsThatSpareANode(t *testing.T) {
 	for seed := range uint64(8) {
 		o := withKills(3, seed+1).With(Flags{TimeLimit: 4})
 		r, plan := test(o)
-		hasHitAll := strings.Contains(plan, "kill       n0 n1 n2")
-		if strings.Contains(plan, line) == hasHitAll || r.Verdict != checker.Invalid {
+		endsWithAllDown := strings.Contains(plan, "end      kill       n0 n1 n2")
+		if strings.Contains(plan, line) == endsWithAllDown || r.Verdict != checker.Invalid {
 			t.Errorf("seed %d is %s:\n%s", o.Seed, r.Verdict, plan)
 		}
-		if hasHitAll {
+		if endsWithAllDown {
 			continue
 		}
 		added++
@@ -188,6 +188,36 @@ func TestKillOfAllFollowsKillsThatSpareANode(t *testing.T) {
 	if added == 0 {
 		t.Error("each seed has killed all nodes")
 	}
+}
+
+func TestKillAfterTheLoadCountsAsAFault(t *testing.T) {
+	t.Parallel()
+	o := Flags{NemesisPlan: planOf(t, "end end kill all")}
+	r, text := mistake{node: restartable(func(*sketch) {}), options: o}.run(t, options.LinKV)
+	if r.Verdict != checker.Valid || r.Faults.Effective["kill"] != 1 {
+		t.Error(text)
+	}
+}
+
+// The first leader takes 4 s, as in Maelstrom's tutorial, and a kill may come before that.
+func TestSlowElectionIsJudgedByWhatItKeeps(t *testing.T) {
+	t.Parallel()
+	forSeeds(t, 200, func(t *testing.T, seed uint64) {
+		o := withKills(1, seed).With(Flags{TimeLimit: []float64{2, 8, 20}[seed%3]})
+		for _, isCorrect := range []bool{true, false} {
+			d, wrong := &lossyDisk{forgets: forgetsEverything}, checker.Valid
+			if isCorrect {
+				d, wrong = &lossyDisk{forgets: forgetsNothing}, checker.Invalid
+			}
+			node := func(n *sketch) {
+				d.serving(options.LinKV)(n)
+				refusingFor(4*time.Second, 11)(n)
+			}
+			if r, text := (mistake{node: node, options: o}).run(t, options.LinKV); r.Verdict == wrong {
+				t.Errorf("correct: %v:\n%s", isCorrect, text)
+			}
+		}
+	})
 }
 
 func TestRestartedNodeMustAnswerInWorkloadsWithoutState(t *testing.T) {

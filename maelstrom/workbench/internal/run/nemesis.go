@@ -70,7 +70,7 @@ func (b *bench) startNemesis(ctx, side context.Context, wg *sync.WaitGroup) {
 	<-opened
 }
 
-// killAfterLoad kills all nodes if the plan says so, or if no random kill has hit them all.
+// killAfterLoad kills all nodes if the plan says so, or if the test has random kills.
 func (b *bench) killAfterLoad() {
 	lines := slices.Clone(b.Test.Faults.Plan.Lines)
 	if last, ok := b.nemesis.LastKill(b.Test.Faults.Drawn); ok && b.Test.Faults.KillsAll {

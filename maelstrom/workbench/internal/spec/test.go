@@ -73,7 +73,7 @@ type Faults struct {
 	Drawn       []string      // the faults that the nemesis draws
 	Interval    time.Duration // their mean duration
 	First       faults.Window // for the first fault of each kind
-	KillsAll    bool          // a drawn kill must hit all nodes once; see faults.Nemesis.LastKill
+	KillsAll    bool          // drawn kills end with one of all nodes; see faults.Nemesis.LastKill
 	Plan        Plan
 	Redeliver   bool
 	AimAtLeader bool            // a fault may aim at the leader
