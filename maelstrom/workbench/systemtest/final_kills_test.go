@@ -213,7 +213,8 @@ func TestSlowElectionIsJudgedByWhatItKeeps(t *testing.T) {
 				d.serving(options.LinKV)(n)
 				refusingFor(4*time.Second, 11)(n)
 			}
-			if r, text := (mistake{node: node, options: o}).run(t, options.LinKV); r.Verdict == wrong {
+			r, text := mistake{node: node, options: o}.run(t, options.LinKV)
+			if r.Verdict == wrong {
 				t.Errorf("correct: %v:\n%s", isCorrect, text)
 			}
 		}
