@@ -115,3 +115,20 @@ func TestDenied(t *testing.T) {
 		t.Error("an election that outlasts the client's timeout is no excuse")
 	}
 }
+
+// newLike returns a new value of a type that its package does not export.
+func newLike[T any](*T) *T { return new(T) }
+
+func TestOnlyTheLastKillCountsAfterTheLoad(t *testing.T) {
+	t.Parallel()
+	for followsLoad, want := range map[bool]int{true: 1, false: 0} {
+		kill := down(11*sec, threeNodes...)
+		kill.Begun = newLike(kill.Begun)
+		kill.Begun.Fault = faults.Kill
+		kill.Begun.FollowsLoad = followsLoad
+		f := conclude(threeNodes, usual, faults.Phase{}, kill)
+		if got := f.CountFaults(nil, Figures{}, true).Effective[faults.Kill]; got != want {
+			t.Errorf("follows the load: %v; got %d kills", followsLoad, got)
+		}
+	}
+}

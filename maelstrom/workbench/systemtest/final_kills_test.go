@@ -221,6 +221,20 @@ func TestSlowElectionIsJudgedByWhatItKeeps(t *testing.T) {
 	})
 }
 
+// The only random kill of this seed comes before the first election.
+func TestKillBeforeTheFirstWriteDoesNotReplaceTheLast(t *testing.T) {
+	t.Parallel()
+	serving := (&lossyDisk{forgets: forgetsEverything}).serving(options.LinKV)
+	node := func(n *sketch) {
+		serving(n)
+		refusingFor(4*time.Second, 11)(n)
+	}
+	r, text := mistake{node: node, options: withKills(1, 17)}.run(t, options.LinKV)
+	if r.Verdict != checker.Invalid || r.Faults.Effective["kill"] != 2 {
+		t.Error(text)
+	}
+}
+
 func TestRestartedNodeMustAnswerInWorkloadsWithoutState(t *testing.T) {
 	t.Parallel()
 	for workload, request := range map[string]string{"echo": "echo", "unique-ids": "generate"} {
