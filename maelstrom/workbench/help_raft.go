@@ -34,6 +34,8 @@ var scenarioTexts = map[string]string{
 		"majority, while a rival has an entry of a later term at the same index.",
 	"stale-read": "A leader is cut off, a new leader commits a write, and a client then reads at " +
 		"the old leader.",
+	"restart-leader": "A leader commits an entry on a bare majority, which includes itself, and " +
+		"is killed and restarted.",
 	"restart-all": "After a committed write, all nodes are killed, and the followers restart.",
 	"late-rival": "One of two candidates wins a term. The other's requests reach the voters " +
 		"after the winner's heartbeat.",

@@ -14,7 +14,24 @@ const maxMargin = 2 * time.Second
 func Margin(limit time.Duration) time.Duration { return min(limit/4, maxMargin) }
 
 // Window is the period in which the first fault of each kind starts. The zero value moves no fault.
-type Window struct{ Earliest, Latest time.Duration }
+type Window struct {
+	Earliest, Latest time.Duration
+	// PacesCuts makes power cuts follow the served requests instead of an interval.
+	PacesCuts bool
+}
+
+func (w Window) paces(fault string) bool { return w.PacesCuts && fault == PowerCut }
+
+// pacedStart returns the time from which paced cuts may come. They start at once, unless a fault
+// that they can prevent must come first.
+func (w Window) pacedStart(named []string) time.Duration {
+	for _, other := range named {
+		if slices.Contains(preventedBy[other], PowerCut) {
+			return w.Earliest
+		}
+	}
+	return 0
+}
 
 // preventedBy lists the faults that can keep another from happening, if they start first and last
 // until the end. A killed node cannot be paused, stopped nodes have no leader, and a change of
@@ -30,6 +47,9 @@ var preventedBy = map[string][]string{
 func (w Window) Start(
 	fault string, named []string, interval time.Duration, seed uint64,
 ) time.Duration {
+	if w.paces(fault) {
+		return w.pacedStart(named)
+	}
 	d := newSchedule(fault, nil, interval, seed)
 	at := d.first()
 	keepsStart := d.fault.startsAtOnce && !slices.Contains(named, Members)

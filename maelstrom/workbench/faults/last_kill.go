@@ -30,7 +30,7 @@ func (n *Nemesis) LastKill(drawn []string) (_ faultplan.Line, ok bool) {
 func (n *Nemesis) KillAll(l faultplan.Line) {
 	e := &episode{
 		Fault: l.Fault, Kind: l.Fault + " " + hitAll, Killed: n.Nodes, FollowsLoad: true,
-		line: l.Number,
+		line: l.Number, cut: fullCut,
 	}
 	n.start(e, "")
 	n.awaitExits(n.Nodes, nil)

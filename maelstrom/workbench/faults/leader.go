@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"maelraft/maelstrom/internal/base/printable"
+	"maelraft/maelstrom/workbench/internal/faultplan"
 	"maelraft/maelstrom/workbench/members"
 )
 
@@ -110,7 +111,7 @@ func (n *Nemesis) guessOf(e *episode, at time.Duration) string {
 	if e.instead == "" {
 		return ""
 	}
-	if (e.Fault == Kill || e.Fault == Pause) && !n.haveLeaders() {
+	if (faultplan.Kills(e.Fault) || e.Fault == Pause) && !n.haveLeaders() {
 		return ""
 	}
 	return guess(at, "a "+e.Fault, e.instead+" as the leader")

@@ -20,7 +20,7 @@ import (
 func drawFitted(t *testing.T, names, nodes []string, limit time.Duration, seed uint64) *Nemesis {
 	return disturb(t, nodes, func(n *Nemesis) {
 		n.Strict, n.Limit = true, limit
-		first := Window{Margin(limit), limit - Margin(limit)}
+		first := Window{Earliest: Margin(limit), Latest: limit - Margin(limit), PacesCuts: seed%2 == 0}
 		var wg sync.WaitGroup
 		for _, d := range n.Schedules(names, min(limit/2, 10*time.Second), first, seed) {
 			wg.Go(func() { n.Run(context.Background(), d) })
@@ -76,7 +76,7 @@ func checkFittedFault(t *testing.T, about string, n *Nemesis, name string) {
 func TestFittingKeepsTheOtherDraws(t *testing.T) {
 	t.Parallel()
 	const interval = 10 * time.Second
-	w := Window{2 * time.Second, 18 * time.Second}
+	w := Window{Earliest: 2 * time.Second, Latest: 18 * time.Second}
 	for seed := range uint64(100) {
 		n := &Nemesis{Nodes: protocol.Names(2 + int(seed%4)), Strict: true}
 		for _, name := range without(Names, Members) {
@@ -102,7 +102,7 @@ func TestFittingKeepsTheOtherDraws(t *testing.T) {
 
 func TestFirstFaultPrecedesThoseThatCanPreventIt(t *testing.T) {
 	t.Parallel()
-	w := Window{2 * time.Second, 18 * time.Second}
+	w := Window{Earliest: 2 * time.Second, Latest: 18 * time.Second}
 	named := []string{Kill, Pause, LeaderCut, Members, PowerCut, Partition}
 	for seed := range uint64(200) {
 		at := func(name string) time.Duration { return w.Start(name, named, 10*time.Second, seed) }

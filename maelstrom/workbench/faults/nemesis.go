@@ -59,6 +59,8 @@ type Phase struct {
 	// Links has the links that a planned slow or loss names. LinkFaults describes those faults.
 	Links      network.Grudge
 	LinkFaults []string
+	// Held is for how long a node's sync was held before the power cut that began the phase.
+	Held time.Duration
 
 	// uncounted is set for a partition that cuts no link, and for a pause that reaches one more
 	// node.
@@ -103,6 +105,8 @@ type Nemesis struct {
 	asking   sync.Mutex // held while nodes are polled for the leader
 	mu       sync.Mutex
 	active   []*episode // in the order of their start
+	aimed    []*episode // the power cuts that are about to start
+	lagging  []string   // see Lag
 	starting []string   // restarted nodes that have not answered init yet
 	paused   []string   // nodes whose processes are stopped
 	phases   []Phase    // so far
@@ -123,6 +127,10 @@ func (n *Nemesis) Record() []Phase {
 // Run starts and stops one kind of fault on its schedule, until Limit or until ctx is canceled.
 func (n *Nemesis) Run(ctx context.Context, d *schedule) {
 	defer n.awaitExits(n.Nodes, nil)
+	if d.paced {
+		n.runPaced(ctx, d)
+		return
+	}
 	if d.last == nil {
 		n.alternate(ctx, d, n.Limit)
 		return
@@ -144,24 +152,37 @@ func (n *Nemesis) Run(ctx context.Context, d *schedule) {
 func (n *Nemesis) alternate(ctx context.Context, d *schedule, until time.Duration) (f *drawnFault) {
 	var restarted time.Duration // the schedule waits until restarted nodes have answered init
 	for at := d.first(); at < until; at += d.gap() {
-		var fresh time.Duration
+		var fresh, lead time.Duration // a power cut chooses its nodes ahead of its time
+		var choices cut
+		if f == nil && d.fault.name == PowerCut {
+			choices = d.cuts.next()
+			lead = choices.aim().Lead()
+		}
 		if f == nil {
-			fresh = n.poll(ctx, at)
+			fresh = n.poll(ctx, at-lead)
 		}
 		if restarted >= n.Limit {
 			return f
 		}
-		if !n.sleepTo(ctx, at) {
+		if !n.sleepTo(ctx, at-lead) {
 			n.noteUnplayed(d.fault.name, f != nil, max(at, restarted))
 			return f
 		}
 		if f == nil {
-			leader, due := n.leaderFor(ctx, d, max(at, restarted), fresh)
+			leader, due := n.leaderFor(ctx, d, max(at-lead, restarted), fresh)
 			e := d.begin(leader)
 			if n.Strict && e.lacksLeader {
 				n.skip(e)
 				at += d.gap() // its end
 				continue
+			}
+			if e.Fault == PowerCut {
+				e.cut, due = choices, max(at, due)
+				n.aim(e, due)
+				if !n.sleepTo(ctx, due) {
+					n.unaim(e)
+					return nil
+				}
 			}
 			if f = n.startDrawn(e, due, leader); f == nil {
 				return nil
@@ -205,6 +226,7 @@ func (n *Nemesis) endDrawn(ctx context.Context, f *drawnFault, at time.Duration)
 func (n *Nemesis) start(e *episode, leader string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
+	defer n.dropAim(e)
 	n.attempts = append(n.attempts, e)
 	if !n.awaitInit(e) {
 		return
@@ -230,10 +252,11 @@ func (n *Nemesis) start(e *episode, leader string) {
 	}
 }
 
-// Kill kills a node now, outside any schedule. The result restarts the node, and returns when it has
-// answered init.
-func (n *Nemesis) Kill(ctx context.Context, id string) (restart func()) {
-	e := &episode{Fault: Kill, Kind: Kill + " " + hitOne, Killed: []string{id}}
+// Kill kills nodes now, outside any schedule. fault is Kill, or PowerCut for a cut that keeps
+// nothing. The result restarts the nodes, and returns when they have answered init.
+func (n *Nemesis) Kill(ctx context.Context, fault string, nodes ...string) (restart func()) {
+	kind := fault + " " + hitOf(len(nodes), len(n.Nodes), false)
+	e := &episode{Fault: fault, Kind: kind, Killed: nodes, cut: fullCut}
 	n.start(e, "")
 	n.awaitExits(e.Killed, nil)
 	return func() { n.End(ctx, e) }
@@ -257,7 +280,10 @@ func (n *Nemesis) started(id string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.starting = without(n.starting, id)
-	n.slowDisks()
+	if n.Disks != nil {
+		n.Disks.Started(id)
+	}
+	n.adjustDisks()
 	for _, e := range n.active {
 		if !slices.Contains(e.Paused, id) || n.Recorder.Now() >= n.Limit {
 			continue
@@ -316,7 +342,7 @@ func (n *Nemesis) hit(e *episode) []string {
 // the fault that starts or stops. leader is set only when a fault starts.
 func (n *Nemesis) change(event string, e *episode, hit []string, leader string) {
 	w := n.weather()
-	n.slowDisks()
+	n.adjustDisks()
 	p := Phase{
 		Leader: leader, Nodes: n.victims(n.hit), Down: n.down(), Paused: n.paused,
 		Ends: strings.HasPrefix(event, "stop-"),
@@ -325,6 +351,7 @@ func (n *Nemesis) change(event string, e *episode, hit []string, leader string) 
 	isFirst := !e.recorded
 	if !p.Ends {
 		p.Begun, p.uncounted = e, e.recorded || e.isEmpty()
+		p.Held = n.heldFor(e)
 		e.recorded = true
 	}
 	var kinds []string

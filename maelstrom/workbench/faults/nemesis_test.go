@@ -1,8 +1,10 @@
 package faults
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"math/rand/v2"
 	"slices"
 	"strings"
 	"sync"
@@ -12,6 +14,8 @@ import (
 
 	"maelraft/internal/short"
 	"maelraft/maelstrom/workbench/history"
+	"maelraft/maelstrom/workbench/internal/disk"
+	"maelraft/maelstrom/workbench/internal/faultplan"
 	"maelraft/maelstrom/workbench/members"
 	"maelraft/maelstrom/workbench/network"
 	"maelraft/maelstrom/workbench/protocol"
@@ -25,6 +29,9 @@ type fakeCluster struct {
 	running map[string]bool // nil if the test does not track it
 	paused  map[string]bool
 	delays  map[string]time.Duration // of the disks
+	aim     map[string]*disk.Aim
+	aims    map[string][]string // the changes of aim, with their times
+	now     func() time.Duration
 }
 
 func (s *fakeCluster) note(format string, args ...any) {
@@ -49,7 +56,36 @@ func (s *fakeCluster) Kill(id string) {
 	}
 }
 
-func (s *fakeCluster) CutPower(id string) { s.damage("cut the power of", id) }
+func (s *fakeCluster) CutPower(id string, _ faultplan.Survivors, _ *rand.Rand) {
+	s.damage("cut the power of", id)
+}
+
+func (*fakeCluster) Started(string) {}
+
+func (s *fakeCluster) SetAim(id string, aim *disk.Aim) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.aim == nil || s.aim[id] == aim {
+		return
+	}
+	s.aim[id] = aim
+	kind := cmp.Or(map[*disk.Aim]string{nil: "none", powerOff: "off"}[aim], "aim")
+	s.aims[id] = append(s.aims[id], fmt.Sprint(s.now(), " ", kind))
+}
+
+// sync reports whether all nodes run and can sync. Each aim holds its first sync.
+func (s *fakeCluster) sync() (ends bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	ends = true
+	for id, isRunning := range s.running {
+		if aim := s.aim[id]; aim != nil && aim.Hit != nil {
+			aim.Hit()
+		}
+		ends = ends && isRunning && s.aim[id] == nil
+	}
+	return ends
+}
 
 func (s *fakeCluster) Wipe(id string) { s.damage("wipe", id) }
 
@@ -94,7 +130,7 @@ func (s *fakeCluster) Init(_ context.Context, id string) error {
 		if s.running != nil && !s.running[id] {
 			s.note("init %s, which was dead", id)
 		}
-		if s.delays[id] > 0 {
+		if s.delays[id] > 0 || s.aim[id] != nil {
 			s.note("init %s, which was slow", id)
 		}
 		s.mu.Unlock()
@@ -265,7 +301,7 @@ func TestDeferredPauseIsRecordedWhenItStarts(t *testing.T) {
 		n := &Nemesis{
 			Target: &fakeCluster{}, Nodes: protocol.Names(2), Recorder: h, Limit: time.Hour,
 		}
-		restart := n.Kill(t.Context(), "n0")
+		restart := n.Kill(t.Context(), Kill, "n0")
 		missed := &episode{Fault: Pause, Kind: "pause one", Paused: n.Nodes[:1]}
 		n.start(missed, "")
 		n.End(t.Context(), missed)

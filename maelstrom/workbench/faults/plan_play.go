@@ -22,6 +22,8 @@ type step struct {
 	episode *episode // nil until its nodes are chosen
 	ends    bool
 	aimAt   time.Duration // when the leader is chosen
+	leader  string        // at that time, or ""
+	cut     cut           // the choices for a power cut
 }
 
 // due returns the time that the plan gives for the step.
@@ -35,11 +37,14 @@ func (s step) due() time.Duration {
 // agenda has the remaining steps, in order.
 type agenda []step
 
-// add inserts an end before the steps of the same time, and a start after them.
+// add inserts an end before the steps of the same time, and a start after their ends.
 func (a *agenda) add(s step) {
 	i := sort.Search(len(*a), func(i int) bool {
-		at := (*a)[i].at
-		return at > s.at || at == s.at && s.ends
+		other := (*a)[i]
+		if other.at != s.at {
+			return other.at > s.at
+		}
+		return s.ends || (!other.ends && compareStarts(other, s) > 0)
 	})
 	*a = slices.Insert(*a, i, s)
 }
@@ -55,13 +60,7 @@ func (a agenda) owesRestart(kill step) bool {
 // Play starts and stops the faults of a plan, until Limit or until ctx is canceled. The seed
 // selects the followers.
 func (n *Nemesis) Play(ctx context.Context, plan faultplan.Plan, seed uint64) {
-	var steps agenda
-	for i := range plan {
-		if plan[i].From != faultplan.End { // see KillAll
-			steps = append(steps, step{at: plan[i].From, line: &plan[i], aimAt: plan[i].From})
-		}
-	}
-	slices.SortStableFunc(steps, func(a, b step) int { return cmp.Compare(a.at, b.at) })
+	steps := n.plannedStarts(plan, seed)
 	var beside sync.WaitGroup // neither a poll nor an init may delay a fault
 	defer n.awaitExits(n.Nodes, nil)
 	n.pollBefore(ctx, slices.Clone(steps), &beside)
@@ -96,6 +95,9 @@ func (n *Nemesis) Play(ctx context.Context, plan faultplan.Plan, seed uint64) {
 	}
 	playBefore(n.Limit)
 	stopped := n.Recorder.Now()
+	for _, s := range steps {
+		n.unaim(s.episode)
+	}
 	beside.Wait() // a pause of a restarted node starts after its init
 	n.noteRest(steps, stopped)
 }
@@ -103,20 +105,26 @@ func (n *Nemesis) Play(ctx context.Context, plan faultplan.Plan, seed uint64) {
 // playStart starts a line if it can. It returns the line's next step: its end, or another attempt.
 // ok is false if the line has none, because no leader was known.
 func (n *Nemesis) playStart(s step, rest agenda, seed uint64) (next step, ok bool) {
-	leader := n.leader(s.aimAt, s.aimAt-n.Patient)
 	if s.episode == nil {
-		e := n.plannedEpisode(*s.line, leader, seed)
+		s.leader = n.leader(s.aimAt, s.aimAt-n.Patient)
+		e := n.plannedEpisode(*s.line, s.leader, seed)
 		if n.Strict && e.lacksLeader {
 			return n.awaitLeader(s, e)
 		}
-		s.episode = e
+		s.episode, e.cut = e, s.cut
+	}
+	if s.at < s.line.From { // see aimAhead
+		n.aim(s.episode, s.line.From)
+		s.at = s.line.From
+		return s, true
 	}
 	// The other lines go on while a kill waits for its nodes to start.
 	if n.isStarting(s.episode.Killed) || rest.owesRestart(s) {
+		n.unaim(s.episode) // a starting node may wait for one whose sync is held
 		s.at = n.Recorder.Now() + readyPoll
 		return s, true
 	}
-	n.start(s.episode, leader)
+	n.start(s.episode, s.leader)
 	s.at, s.ends = s.line.Until, true
 	return s, true
 }

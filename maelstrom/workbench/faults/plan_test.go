@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"maelraft/maelstrom/workbench/history"
+	"maelraft/maelstrom/workbench/internal/disk"
 	"maelraft/maelstrom/workbench/internal/faultplan"
 	"maelraft/maelstrom/workbench/members"
 	"maelraft/maelstrom/workbench/protocol"
@@ -23,6 +24,7 @@ func disturb(t *testing.T, nodes []string, act func(*Nemesis)) (n *Nemesis) {
 	synctest.Test(t, func(t *testing.T) {
 		h, c := history.NewRecorder(), &fakeCluster{running: set(nodes), paused: map[string]bool{}}
 		c.delays = map[string]time.Duration{}
+		c.aim, c.aims, c.now = map[string]*disk.Aim{}, map[string][]string{}, h.Now
 		h.Begin()
 		n = &Nemesis{Target: c, Disks: c, Nodes: nodes, Recorder: h, Limit: planLimit}
 		n.Board = &members.Board{}

@@ -47,7 +47,7 @@ func (f *drawnFault) text(nodes []string, precision time.Duration) string {
 	if f.from == faultplan.End {
 		return faultplan.KillOfAll(f.Fault).String()
 	}
-	l := faultplan.Line{From: f.from.Truncate(precision), Until: f.until}
+	l := faultplan.Line{From: f.from.Truncate(precision), Until: f.until, Keeps: f.cut.keeps}
 	if f.until != faultplan.End {
 		l.Until = f.until.Truncate(precision)
 	}
@@ -57,9 +57,9 @@ func (f *drawnFault) text(nodes []string, precision time.Duration) string {
 		return "# " + l.String() + "  (it cut no link)"
 	case len(f.Paused) > 0 && !f.recorded: // a plan with this line would be unknown
 		return "# " + l.String() + "  (its nodes were down)"
-	case f.aimed && f.leader == "":
+	case f.aimed && f.leader == "" && len(nodes) > 1:
 		return l.String() + "  # instead of the leader, which was unknown"
-	case f.aimed && !slices.Contains(nodes, faultplan.Leader):
+	case f.aimed && f.leader != "" && !slices.Contains(nodes, faultplan.Leader):
 		l.Targets = []faultplan.Target{{{faultplan.Leader}}}
 		return l.String() + "  # " + f.leader
 	case f.Kind == kindBridge || f.Kind == kindMajoritiesRing:

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"maelraft/maelstrom/workbench/clock"
+	"maelraft/maelstrom/workbench/internal/disk"
 	"maelraft/maelstrom/workbench/internal/faultplan"
 	"maelraft/maelstrom/workbench/members"
 	"maelraft/maelstrom/workbench/network"
@@ -41,6 +42,12 @@ type episode struct {
 	recorded bool           // the history has its start
 	began    time.Duration  // the time of that start
 	id       int            // see Active.ID; 0 until that start
+
+	// These are for a power cut.
+	cut    cut
+	aim    *disk.Aim     // nil until it is aimed
+	hit    chan struct{} // closed when a node holds a sync for it
+	heldAt time.Duration // when that was
 }
 
 // isEmpty reports whether the fault affects nothing. Like Maelstrom's, the partition
@@ -69,6 +76,8 @@ type schedule struct {
 	// spare, if not nil, draws the node to cut off if a partition cuts no link. It is a stream of
 	// its own, so that the other faults of a seed stay as they are.
 	spare *rand.Rand
+	cuts  *dealer
+	paced bool // see runPaced
 
 	last   *episode // if not nil, it replaces all that the schedule draws from lastAt on
 	lastAt time.Duration
@@ -91,7 +100,9 @@ func newSchedule(name string, nodes []string, interval time.Duration, seed uint6
 		stream = ""
 	}
 	draws := clock.Stream(seed, "nemesis", stream)
-	return &schedule{fault: fault, nodes: nodes, interval: interval, draws: draws}
+	return &schedule{
+		fault: fault, nodes: nodes, interval: interval, draws: draws, cuts: newDealer(seed),
+	}
 }
 
 // Schedules is NewDisturbances for the nodes of the nemesis, with a window for the first faults.
@@ -101,6 +112,7 @@ func (n *Nemesis) Schedules(
 	all := NewDisturbances(faults, n.Nodes, interval, seed)
 	for _, d := range all {
 		d.start = first.Start(d.fault.name, faults, interval, seed)
+		d.paced = first.paces(d.fault.name)
 		if n.Strict {
 			d.spare = clock.Stream(seed, "nemesis", "spare")
 		}

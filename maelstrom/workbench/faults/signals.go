@@ -40,6 +40,9 @@ func (n *Nemesis) kill(e *episode, running []string) {
 	for _, id := range e.Killed {
 		n.exited[id], n.paused = exited, without(n.paused, id)
 	}
+	if e.Fault == PowerCut {
+		n.adjustDisks()
+	}
 	go func() {
 		defer close(exited)
 		together(e.Killed, func(id string) {
@@ -59,6 +62,7 @@ func (n *Nemesis) kill(e *episode, running []string) {
 // The caller holds mu.
 func (n *Nemesis) awaitInit(e *episode) bool {
 	for overlap(e.Killed, n.starting) {
+		n.dropAim(e) // a starting node may wait for one whose sync is held
 		n.mu.Unlock()
 		time.Sleep(readyPoll)
 		n.mu.Lock()
@@ -121,7 +125,7 @@ func (n *Nemesis) pause(nodes ...string) {
 			n.paused = members.SortedSet(append(n.paused, id))
 		}
 	}
-	n.slowDisks()
+	n.adjustDisks()
 	together(nodes, func(id string) { n.Target.Pause(id, slices.Contains(n.paused, id)) })
 }
 

@@ -111,7 +111,7 @@ func TestKillThatFailsLaterFailsTheTest(t *testing.T) {
 			}
 			return errors.ErrUnsupported
 		}
-		n.Kill(context.Background(), "n0")
+		n.Kill(context.Background(), Kill, "n0")
 	})
 	if failure == nil {
 		t.Error("the test goes on")

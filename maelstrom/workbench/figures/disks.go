@@ -14,8 +14,10 @@ import (
 // Disks says what the faults of disks have done. A file is named by its node and its path in the
 // node's directory, as in n0/log.
 type Disks struct {
-	// Lost has the bytes that power cuts have taken from each file.
-	Lost map[string]int64 `json:"lost_bytes,omitempty"`
+	// Losses is the sum over all power cuts.
+	Losses
+	// FoundUnsynced reports that some power cut found data or a rename that was not synced.
+	FoundUnsynced bool `json:"found_unsynced,omitempty"`
 	// Kept says for some files why the bench did not know what was durable, and so took nothing.
 	Kept map[string]string `json:"kept,omitempty"`
 	// MayHideLoss is the first file in Kept that had data which may not have been durable, or "".
@@ -40,15 +42,15 @@ type Disks struct {
 	DelayedSyncs int `json:"delayed_syncs,omitempty"`
 	// Undelayed reports that a node whose disk was slow has opened a file with O_SYNC or O_DSYNC.
 	Undelayed bool `json:"undelayed,omitempty"`
-	// HasLost says for each node and each of its power cuts whether that has lost data. A sum of
-	// tests lacks it.
-	HasLost map[string][]bool `json:"-"`
+	// Cuts has for each node what it has lost in each of its power cuts. A sum of tests lacks it.
+	Cuts map[string][]Losses `json:"-"`
 }
 
 // plus returns the sum of two tests, and changes neither.
 func (d Disks) plus(other Disks) Disks {
 	sum := Disks{DelayedSyncs: d.DelayedSyncs + other.DelayedSyncs}
 	sum.HadFiles = d.HadFiles || other.HadFiles
+	sum.FoundUnsynced = d.FoundUnsynced || other.FoundUnsynced
 	sum.Checked = d.Checked || other.Checked
 	sum.GaveUp = d.GaveUp || other.GaveUp
 	sum.Undelayed = d.Undelayed || other.Undelayed
@@ -58,9 +60,7 @@ func (d Disks) plus(other Disks) Disks {
 	sum.Deleted = members.SortedSet(slices.Concat(d.Deleted, other.Deleted))
 	sum.Empty = members.SortedSet(slices.Concat(d.Empty, other.Empty))
 	for _, part := range []Disks{d, other} {
-		for file, bytes := range part.Lost {
-			sum.AddLoss(file, bytes)
-		}
+		sum.add(part.Losses)
 		for file, why := range part.Kept {
 			sum.AddKept(file, why)
 		}
@@ -69,19 +69,12 @@ func (d Disks) plus(other Disks) Disks {
 }
 
 // AddCut counts a power cut of a node.
-func (d *Disks) AddCut(node string, hasLost bool) {
-	if d.HasLost == nil {
-		d.HasLost = map[string][]bool{}
+func (d *Disks) AddCut(node string, lost Losses) {
+	if d.Cuts == nil {
+		d.Cuts = map[string][]Losses{}
 	}
-	d.HasLost[node] = append(d.HasLost[node], hasLost)
-}
-
-// AddLoss counts bytes that a file has lost.
-func (d *Disks) AddLoss(file string, bytes int64) {
-	if d.Lost == nil {
-		d.Lost = map[string]int64{}
-	}
-	d.Lost[file] += bytes
+	d.Cuts[node] = append(d.Cuts[node], lost)
+	d.add(lost)
 }
 
 // AddKept notes why a file has lost nothing.
@@ -92,21 +85,20 @@ func (d *Disks) AddKept(file, why string) {
 	d.Kept[file] = why
 }
 
-// maxFilesNamed is how many files a note names.
-const maxFilesNamed = 3
-
 // notes says what wipes and some power cuts have lost.
 func (d Disks) notes(cuts int) (notes []string) {
 	if len(d.Deleted) > 0 {
 		notes = append(notes, "A wipe deleted the data of "+printable.List(d.Deleted)+".")
 	}
-	subject, inAll := "The power cuts", ", in total"
+	subject, pronoun := "The power cuts", "They"
 	if cuts == 1 {
-		subject, inAll = "The power cut", ""
+		subject, pronoun = "The power cut", "It"
 	}
 	switch {
-	case len(d.Lost) > 0:
-		notes = append(notes, subject+" lost what was not synced"+inAll+": "+d.describeLosses()+".")
+	case d.HasLoss():
+		notes = append(notes, d.Describe(subject, pronoun))
+	case d.FoundUnsynced:
+		notes = append(notes, subject+" found unsynced data, which survived.")
 	case cuts > 0 && d.HadFiles && !d.GaveUp && len(d.Kept) == 0:
 		notes = append(notes, subject+" found no unsynced data in the nodes' directories.")
 	}
@@ -150,26 +142,4 @@ func describeOthersKept(count int) string {
 		return ""
 	}
 	return " results.json lists " + printable.Count(count, "more such file", "more such files") + "."
-}
-
-// describeLosses lists the largest losses.
-func (d Disks) describeLosses() string {
-	files := slices.SortedFunc(maps.Keys(d.Lost), func(a, b string) int {
-		return cmp.Or(cmp.Compare(d.Lost[b], d.Lost[a]), cmp.Compare(a, b))
-	})
-	var parts []string
-	rest := 0
-	for i, file := range files {
-		if i >= maxFilesNamed {
-			rest += int(d.Lost[file])
-			continue
-		}
-		bytes := printable.Count(int(d.Lost[file]), "byte", "bytes")
-		parts = append(parts, bytes+" of "+printable.Line(file))
-	}
-	if rest > 0 {
-		parts = append(parts, printable.Count(rest, "byte", "bytes")+" of "+
-			printable.Count(len(files)-maxFilesNamed, "more file", "more files"))
-	}
-	return printable.List(parts)
 }

@@ -56,9 +56,5 @@ func (m *Facts) pausedDuring(o *history.Op) bool {
 
 // ran returns the time between from and to, excluding pauses of the bench.
 func (m *Facts) ran(from, to time.Duration) time.Duration {
-	sum := to - from
-	for _, s := range m.Stood {
-		sum -= max(min(s.To, to)-max(s.From, from), 0)
-	}
-	return sum
+	return to - from - Span{from, to}.sharedWith(m.Stood)
 }

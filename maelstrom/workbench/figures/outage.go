@@ -11,8 +11,8 @@ import (
 // Outage is a period in which a connected majority served no write. It needs no known leader.
 //
 // Length counts the part of the period in which a write was waiting at a connected node. So it
-// omits the time without a majority or without a request, and pauses of the bench. A link with a
-// severe fault counts as cut.
+// omits the time without a majority or without a request, pauses of the bench, and the time for
+// which the bench held a sync before a power cut. A link with a severe fault counts as cut.
 //
 // An error counts as silence does: the write waits until its client would have timed out, or until
 // the next write starts. If that write is served, the nodes may have recovered at once, so the wait
@@ -57,7 +57,7 @@ func (m *Facts) FindOutages() (all []Outage) {
 			}
 			o := &all[len(all)-1]
 			o.To = min(wait.To, ends[0])
-			o.Length += m.ran(counted, o.To)
+			o.Length += max(m.ran(counted, o.To)-m.Servability.heldDuring(Span{counted, o.To}), 0)
 			counted = o.To
 		}
 	}

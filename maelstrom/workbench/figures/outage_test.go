@@ -185,3 +185,12 @@ func TestFindStop(t *testing.T) {
 		t.Errorf("a load without writes: %+v", got)
 	}
 }
+
+func TestOutageOmitsTheHoldBeforeAPowerCut(t *testing.T) {
+	for held, want := range map[time.Duration]time.Duration{0: 600, 450: 150} {
+		f := loadOf(t, "n0 ok 0 10, n0 ok 100 700", faults.Phase{At: 600 * milli, Held: held * milli})
+		if got := f.LongestOutage().Length; got != want*milli {
+			t.Errorf("with a hold of %d ms, got %v", held, got)
+		}
+	}
+}

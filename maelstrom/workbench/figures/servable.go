@@ -20,6 +20,14 @@ func (a Span) overlaps(b Span) bool { return a.From < b.To && b.From < a.To }
 
 func (a Span) contains(at time.Duration) bool { return a.From <= at && at < a.To }
 
+// sharedWith returns the total length of the parts that some spans have in common with a.
+func (a Span) sharedWith(spans []Span) (sum time.Duration) {
+	for _, sp := range spans {
+		sum += max(min(sp.To, a.To)-max(sp.From, a.From), 0)
+	}
+	return sum
+}
+
 // forever ends spans that last until the end of the test and beyond.
 const forever = time.Duration(1<<63 - 1)
 
@@ -39,6 +47,7 @@ type servability struct {
 	down     map[string][]Span // when each node is killed
 	paused   map[string][]Span // when each node is paused
 	severe   []Span            // see faults.Phase.Severe
+	held     []Span            // see faults.Phase.Held
 	limit    time.Duration     // the client timeout
 	need     time.Duration     // how long the link must last
 	election time.Duration     // how long the nodes may take to elect a leader
@@ -74,6 +83,9 @@ func (m *Facts) servabilityIn(phases []faults.Phase) *servability {
 		to := forever
 		if i+1 < len(phases) {
 			to = phases[i+1].At
+		}
+		if p.Held > 0 {
+			s.held = append(s.held, Span{p.At - p.Held, p.At})
 		}
 		if p.Severe {
 			s.severe = extend(s.severe, Span{p.At, to})
@@ -171,12 +183,10 @@ func (s *servability) isInMinority(node string, at time.Duration) bool {
 }
 
 // withMajority returns for how much of a time some node was connected.
-func (s *servability) withMajority(during Span) (sum time.Duration) {
-	for _, sp := range s.majority {
-		sum += max(min(sp.To, during.To)-max(sp.From, during.From), 0)
-	}
-	return sum
-}
+func (s *servability) withMajority(during Span) time.Duration { return during.sharedWith(s.majority) }
+
+// heldDuring returns for how much of a time a sync was held before a power cut.
+func (s *servability) heldDuring(during Span) time.Duration { return during.sharedWith(s.held) }
 
 // losesMajorityForGood reports whether the rest of the load ends without a majority, and has had
 // none for long enough to elect a leader.

@@ -95,6 +95,16 @@ type RaftFinding struct {
 	// Circumstance is the bench's code for what the messages show about the cause, or 0. It is not
 	// stored, and its values may change.
 	Circumstance int `json:"-"`
+	// Promise is the last of the Messages that the first of the Nodes sent before a restart, or
+	// zero. It is not stored.
+	Promise Promise `json:"-"`
+}
+
+// Promise is a message that depends on its sender's stable storage.
+type Promise struct {
+	At time.Duration
+	// Text is a clause that names the message, as in "n1 sent its vote to n2 at 1.200 s".
+	Text string
 }
 
 // fullText says what happened, and why that is only a warning if it is.

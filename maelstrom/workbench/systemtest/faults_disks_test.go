@@ -117,17 +117,23 @@ func TestFaultsOfDisks(t *testing.T) {
 		want        checker.Verdict
 		says        []string
 	}{
-		"a sync": {"syncs", cut, checker.Valid, []string{"found no unsynced data"}},
+		"a sync": {"syncs", cut, checker.Valid, []string{"1 fault (power-cut)"}},
 		"no sync": {"is lazy", cut, checker.Invalid, []string{
-			"cut the power of n0 at 1.", "sync it", "bytes of n0/journal.",
+			"cut the power of n0 at 1.", "sync the file", "bytes of n0/journal.",
 		}},
 		"no sync, and only a kill": {"is lazy", "1s end kill all", checker.Valid, nil},
 		"a cut after a kill": {"is lazy", "0.8s end kill all\n" + cut, checker.Invalid, []string{
-			"cut the power of n0", "sync it",
+			"cut the power of n0", "sync the file",
 		}},
 		"a reply before its sync": {
-			"syncs later", "0s end slow-disk n0 1m\n" + cut, checker.Invalid, []string{"sync it"},
+			"syncs later", cut, checker.Invalid, []string{"sync the file"},
 		},
+		"a sync that would end after the cut": {
+			"syncs later", "0s 1.001s slow-disk n0 1m\n" + cut, checker.Invalid, []string{"sync the file"},
+		},
+		"no sync, and all survives": {"is lazy", cut + " keep=everything", checker.Valid, []string{
+			"found unsynced data, which survived",
+		}},
 		"O_SYNC": {"writes through", cut, checker.Valid, []string{
 			"Not checked: the power cut left n0/journal unchanged", "O_SYNC",
 		}},

@@ -107,10 +107,12 @@ var Stages = []Stage{
 	{
 		Name: "raft-persistence", About: "survive crashes",
 		Clients: true, Durable: true, Second: Faults,
-		Scenarios: []string{"restart-after-vote", "restart-after-conflict", "restart-all"},
-		Rules:     []string{"one-vote-per-term", "terms-never-fall", "leader-completeness"},
-		Clusters:  60,
-		Searched:  "that any majority serves again after restarts (point 5)",
+		Scenarios: []string{
+			"restart-after-vote", "restart-after-conflict", "restart-leader", "restart-all",
+		},
+		Rules:    []string{"one-vote-per-term", "terms-never-fall", "leader-completeness"},
+		Clusters: 60,
+		Searched: "that any majority serves again after restarts (point 5)",
 	},
 	{
 		Name: "raft-reads", About: "serve linearizable reads", Clients: true, Second: Load,

@@ -1,11 +1,12 @@
 package diagnosis
 
 import (
-	"cmp"
 	"errors"
 	"slices"
 
+	"maelraft/maelstrom/internal/base/printable"
 	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/figures"
 	"maelraft/maelstrom/workbench/history"
 	"maelraft/maelstrom/workbench/internal/faultplan"
 	"maelraft/maelstrom/workbench/internal/subject"
@@ -16,11 +17,9 @@ import (
 // This file explains data that is missing after a power cut or a wipe.
 
 const (
-	adviceSync = "The power cut lost bytes that were not synced. If they held this data, sync it " +
-		"(fsync) before you reply or send a message that depends on it. If not, check that you " +
-		"store the data, and load it at the start."
-	adviceRecover = "The node must start from any files that a power cut can leave. Sync a new " +
-		"file before you rename it or depend on it, and ignore an incomplete last record."
+	adviceRecover = "The node must start from any files that a power cut can leave. Sync a file " +
+		"before you rename it or depend on it. At the start, truncate a log after its last " +
+		"complete record."
 	adviceWipe = "The wipe destroyed all that its nodes had stored, so this is no fault of their " +
 		"storage. Only copies at other nodes survive a wipe, and a node that starts empty must " +
 		"get them back before it serves or votes."
@@ -34,31 +33,80 @@ func (r *run) blameDisk(kills []history.Moment) explanation {
 			return explanation{kill: &kill, advice: adviceWipe}
 		}
 	}
-	var lossy []history.Moment
-	for _, node := range r.Nodes {
-		lossy = append(lossy, r.lossyCuts(node)...)
+	lossy := map[history.Moment]cut{}
+	for _, node := range slices.Backward(r.Nodes) {
+		for _, c := range r.lossyCuts(node) {
+			lossy[c.Moment] = c
+		}
 	}
-	byIndex := func(a, b history.Moment) int { return cmp.Compare(a.Index, b.Index) }
-	slices.SortFunc(lossy, byIndex)
 	for _, kill := range kills {
-		if _, hasLost := slices.BinarySearchFunc(lossy, kill, byIndex); hasLost {
-			return explanation{kill: &kill, advice: adviceSync}
+		if c, hasLost := lossy[kill]; hasLost {
+			return explanation{kill: &kill, advice: c.explainLostData()}
 		}
 	}
 	return explanation{}
 }
 
-// lossyCuts returns the power cuts in which a node has lost unsynced data.
-func (r *run) lossyCuts(node string) (lossy []history.Moment) {
-	cuts := where(r.Kills(node), func(m history.Moment) bool {
+// cut is a power cut of one node.
+type cut struct {
+	history.Moment
+	figures.Losses
+}
+
+// describe says what the cut has done.
+func (c cut) describe() string { return c.Describe("The power cut at "+seconds(c.Time), "It") }
+
+// remedy names the syncs that would have prevented the cut's losses.
+func (c cut) remedy() string {
+	switch {
+	case len(c.Renames) == 0:
+		return "sync the file (fsync)"
+	case len(c.Lost) == 0:
+		return "sync the directory (fsync) after the rename"
+	}
+	return "sync the file (fsync), and after a rename also its directory"
+}
+
+func (c cut) explainLostData() string {
+	return c.describe() + " If that held this data, " + c.remedy() + ", and only then reply or " +
+		"send a message that depends on it. If not, check that you store the data, and load it at " +
+		"the start."
+}
+
+func (c cut) explainEarlyMessage() string {
+	return c.describe() + " If that held the node's state, the message left too early: " +
+		c.remedy() + ", and only then send the message."
+}
+
+// cuts returns the power cuts of a node.
+func (r *run) cuts(node string) (all []cut) {
+	moments := where(r.Kills(node), func(m history.Moment) bool {
 		return r.KillAt(m).Fault == faultplan.PowerCut
 	})
-	for i, hasLost := range r.result.Faults.Disks.HasLost[node] {
-		if hasLost && i < len(cuts) {
-			lossy = append(lossy, cuts[i])
+	for i, losses := range r.result.Faults.Disks.Cuts[node] {
+		if i < len(moments) {
+			all = append(all, cut{moments[i], losses})
 		}
 	}
-	return lossy
+	return all
+}
+
+// lossyCuts returns the power cuts in which a node has lost unsynced data.
+func (r *run) lossyCuts(node string) []cut { return where(r.cuts(node), cut.HasLoss) }
+
+// sentTooEarly names the message whose promise a node has forgotten in a power cut. remedy is for a
+// cut that has lost nothing. The result is "" if there is no such cut or no remedy.
+func (r *run) sentTooEarly(f report.RaftFinding, remedy string) string {
+	between := where(r.cuts(first(f.Nodes)), func(c cut) bool {
+		return f.Promise.Text != "" && f.Promise.At <= c.Time && c.Time <= f.At
+	})
+	if lossy := where(between, cut.HasLoss); len(lossy) > 0 {
+		return f.Promise.Text + ". " + lossy[0].explainEarlyMessage()
+	}
+	if len(between) == 0 || remedy == "" {
+		return ""
+	}
+	return f.Promise.Text + ", before a power cut. " + remedy
 }
 
 // failedRecovery finds a node that has crashed while it loaded what a power cut had left.
@@ -71,11 +119,20 @@ func failedRecovery(r *run, f report.Finding) explanation {
 	hasRecovered := slices.ContainsFunc(r.Ops, func(op *history.Op) bool {
 		return op.Node == crash.Node && op.Invoked.Index > kill.Index && op.Served()
 	})
-	if hasRecovered || !slices.Contains(r.lossyCuts(crash.Node), kill) {
+	lossy := r.lossyCuts(crash.Node)
+	if hasRecovered || len(lossy) == 0 {
 		return explanation{}
 	}
-	return explanation{advice: adviceRecover, atAnySpeed: true}
+	// A node may get past a torn record, and fail only when it has appended to it.
+	latest, torn := last(lossy), last(where(lossy, cut.hasTorn))
+	advice := latest.describe()
+	if torn.hasTorn() && !latest.hasTorn() {
+		advice += " The one at " + seconds(torn.Time) + " had torn " + printable.Line(torn.Torn[0]) + "."
+	}
+	return explanation{advice: advice + " " + adviceRecover, atAnySpeed: true}
 }
+
+func (c cut) hasTorn() bool { return len(c.Torn) > 0 }
 
 // lostWithDisk finds a fault of a disk between the operations of an anomaly.
 func lostWithDisk(r *run, a checker.Anomaly) explanation {

@@ -2,6 +2,7 @@ package disk
 
 import (
 	"encoding/binary"
+	"os"
 
 	"golang.org/x/sys/unix"
 )
@@ -23,8 +24,9 @@ type recorder func(*ledger, *report) error
 
 const writable = unix.O_WRONLY | unix.O_RDWR | unix.O_CREAT
 
-// systemCalls has the calls that can make data durable, and those that open a file to write.
-// sync_file_range and O_DIRECT are not among them, because they leave data in the drive's cache.
+// systemCalls has the calls that can make data durable, and those that open a file to write,
+// shorten it or give it another name. sync_file_range and O_DIRECT are not among them, because they
+// leave data in the drive's cache.
 var systemCalls = map[string]systemCall{
 	"fsync":     {syncs: true, record: syncFile},
 	"fdatasync": {syncs: true, record: syncFile},
@@ -43,6 +45,15 @@ var systemCalls = map[string]systemCall{
 	"creat":   {record: creat},
 	"openat":  {record: openat, opens: true, flagsArg: 2, flags: writable},
 	"openat2": {record: openat2},
+
+	"truncate":  {record: truncate},
+	"ftruncate": {record: ftruncate},
+
+	"rename":    {record: rename},
+	"renameat":  {record: rename},
+	"renameat2": {record: rename},
+	"link":      {record: rename},
+	"linkat":    {record: rename},
 }
 
 // foreignCall stands for any call whose numbering the bench does not know.
@@ -69,25 +80,53 @@ func (d *Disk) reportedCalls() map[string]systemCall {
 
 func syncFile(l *ledger, r *report) error {
 	id, err := r.thread.file(r.args[0])
-	l.sync(id, r.slow)
+	r.copies = l.beginSync(r.thread, func() []fileID { return []fileID{id} })
 	return err
 }
 
 func syncAll(l *ledger, r *report) error {
-	l.syncInodes(nil, r.slow)
+	r.copies = l.beginSync(r.thread, func() []fileID { return l.withInodes(nil) })
 	return nil
 }
 
 func syncMapping(l *ledger, r *report) error {
 	inodes, err := r.thread.mappedInodes(r.args[0], r.args[1])
-	l.syncInodes(inodes, r.slow)
+	r.copies = l.beginSync(r.thread, func() []fileID { return l.withInodes(inodes) })
 	return err
 }
 
 func writeThrough(l *ledger, r *report) error {
 	id, err := r.thread.file(r.args[0])
-	l.doubt(id, "the node writes it with RWF_SYNC or RWF_DSYNC")
+	l.change(r.thread, id, func(f *file) {
+		f.doubt = "the node writes it with RWF_SYNC or RWF_DSYNC"
+	})
 	return err
+}
+
+func truncate(l *ledger, r *report) error {
+	path, err := r.thread.path(unix.AT_FDCWD, r.args[0])
+	if info, statErr := os.Stat(path); statErr == nil {
+		setSize(l, r, idOf(info))
+	}
+	return err
+}
+
+func ftruncate(l *ledger, r *report) error {
+	id, err := r.thread.file(r.args[0])
+	setSize(l, r, id)
+	return err
+}
+
+// setSize enters a call whose second argument is the new size of a file.
+func setSize(l *ledger, r *report, id fileID) {
+	if size := int64(r.args[1]); size >= 0 {
+		l.change(r.thread, id, func(f *file) { f.noteTruncation(size) })
+	}
+}
+
+func rename(l *ledger, r *report) error {
+	l.rename(r.thread)
+	return nil
 }
 
 func unknownEffect(why string) recorder {
@@ -98,34 +137,34 @@ func unknownEffect(why string) recorder {
 }
 
 func open(l *ledger, r *report) error {
-	return openPath(l, r, unix.AT_FDCWD, r.args[0], opening{flags: r.args[1], mode: r.args[2]})
+	return openPath(l, r, unix.AT_FDCWD, r.args[0], r.args[1])
 }
 
 func creat(l *ledger, r *report) error {
-	const flags = unix.O_CREAT | unix.O_WRONLY | unix.O_TRUNC
-	return openPath(l, r, unix.AT_FDCWD, r.args[0], opening{flags: flags, mode: r.args[1]})
+	return openPath(l, r, unix.AT_FDCWD, r.args[0], unix.O_CREAT|unix.O_WRONLY|unix.O_TRUNC)
 }
 
 func openat(l *ledger, r *report) error {
-	return openPath(l, r, int32(r.args[0]), r.args[1], opening{flags: r.args[2], mode: r.args[3]})
+	return openPath(l, r, int32(r.args[0]), r.args[1], r.args[2])
 }
 
 func openat2(l *ledger, r *report) error {
-	how := make([]byte, 16) // the flags and the mode, which come first in struct open_how
+	how := make([]byte, 8) // the flags come first in struct open_how
 	if _, err := r.thread.read(how, r.args[2]); err != nil {
 		return err
 	}
-	o := opening{flags: binary.NativeEndian.Uint64(how), mode: binary.NativeEndian.Uint64(how[8:])}
-	if o.flags&writable == 0 {
+	flags := binary.NativeEndian.Uint64(how)
+	if flags&writable == 0 {
 		return nil
 	}
-	return openPath(l, r, int32(r.args[0]), r.args[1], o)
+	return openPath(l, r, int32(r.args[0]), r.args[1], flags)
 }
 
-// openPath completes an opening with the path at an address, and enters it.
-func openPath(l *ledger, r *report, dir int32, address uint64, o opening) (err error) {
-	if o.path, err = r.thread.path(dir, address); err == nil {
-		l.open(r, o)
+// openPath enters an opening of the path at an address.
+func openPath(l *ledger, r *report, dir int32, address, flags uint64) error {
+	path, err := r.thread.path(dir, address)
+	if err == nil {
+		l.open(r.thread, opening{path, flags})
 	}
 	return err
 }

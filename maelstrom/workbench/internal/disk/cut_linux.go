@@ -5,44 +5,58 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"golang.org/x/sys/unix"
+
+	"maelraft/maelstrom/workbench/internal/faultplan"
 )
 
-// This file cuts the power: it sets the files of a ledger back to their durable contents.
+// This file cuts the power: it takes from the files of a ledger what does not survive.
 
 // version changes when a file is written.
 type version struct{ size, modified int64 }
 
 func versionOf(info fs.FileInfo) version { return version{info.Size(), info.ModTime().UnixNano()} }
 
-// eachFile visits each regular file in the directory once, by its first name. It follows no
-// symbolic link, and skips what it may not list.
+// paths lists all that is below a directory. It follows no symbolic link, and skips what it may not
+// list.
+func paths(dir string) (all []string) {
+	_ = filepath.WalkDir(dir, func(path string, _ fs.DirEntry, _ error) error {
+		if path != dir {
+			all = append(all, path)
+		}
+		return nil
+	})
+	return all
+}
+
+// eachFile visits each regular file in the directory once, by its first name.
 func (l *ledger) eachFile(visit func(name string, info fs.FileInfo)) {
 	seen := map[fileID]bool{}
-	_ = filepath.WalkDir(l.dir, func(path string, _ fs.DirEntry, _ error) error {
-		if path == l.dir { // the node may have put a file in its place
-			return nil
-		}
+	for _, path := range paths(l.dir) {
 		info, err := os.Lstat(path)
 		if err == nil && info.Mode().IsRegular() && !seen[idOf(info)] {
 			seen[idOf(info)] = true
 			visit(path[len(l.dir)+1:], info)
 		}
-		return nil
-	})
+	}
 }
 
-// reset is a file that a power cut changes.
+// reset is a file with unsynced changes, and the state in which a power cut leaves it.
 type reset struct {
 	*file
 	Loss
-	mode fs.FileMode
+	state
+	change change
+	mode   fs.FileMode
 }
 
-func (l *ledger) cut() (outcome Outcome, err error) {
+func (l *ledger) cut(keeps faultplan.Survivors, draws *rand.Rand) (Outcome, error) {
+	l.update(0, func() error { return nil }) // to find the last new files
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	defer l.begin()
@@ -54,20 +68,46 @@ func (l *ledger) cut() (outcome Outcome, err error) {
 		return Outcome{}, err
 	}
 	outcome.Outside = l.findOutside()
+	outcome.FoundUnsynced = len(resets) > 0 || l.hasUnsyncedNames()
 	l.eachFile(func(string, fs.FileInfo) { outcome.HadFiles = true })
+	resets, outcome.Spared = spare(resets, keeps, draws)
 	for _, r := range resets {
 		if err := r.restore(); err != nil {
 			return outcome, fmt.Errorf("cannot set %s back: %w", r.Loss.File, err)
 		}
 		outcome.Lost = append(outcome.Lost, r.Loss)
 	}
-	return outcome, nil
+	// A write that the bench cannot see may have made the names durable.
+	knowsNames := len(outcome.Kept) == 0 && l.doubtAboutAll == ""
+	if keeps == faultplan.KeepNothing && knowsNames {
+		outcome.Renames = l.names.renamed(l.dir)
+	}
+	if len(outcome.Renames) == 0 {
+		return outcome, nil
+	}
+	return outcome, l.names.restore(l.dir)
 }
 
-// survey finds the files to set back, and those that are in doubt. It changes none.
+// spare returns what remains to be reset if some changes survive, and the files that keep all.
+func spare(all []reset, keeps faultplan.Survivors, draws *rand.Rand) (rest []reset, spared []string) {
+	switch keeps {
+	case faultplan.KeepEverything:
+	case faultplan.KeepTorn:
+		rest = tearOne(slices.Clone(all), draws)
+	default:
+		return all, nil
+	}
+	for _, r := range all {
+		if len(rest) == 0 || rest[0].file != r.file {
+			spared = append(spared, r.Loss.File)
+		}
+	}
+	return rest, spared
+}
+
+// survey finds the files with unsynced changes, and those that are in doubt. It changes none.
 func (l *ledger) survey() (resets []reset, found Outcome, err error) {
 	remaining := int64(MaxBytes)
-	var present image
 	l.eachFile(func(name string, info fs.FileInfo) {
 		f := l.files[idOf(info)]
 		isUnchanged := l.untouched[idOf(info)] == versionOf(info)
@@ -82,13 +122,17 @@ func (l *ledger) survey() (resets []reset, found Outcome, err error) {
 			found.Kept = append(found.Kept, Doubt{name, why, hasNewData && !isKnown})
 			return
 		}
-		if err = present.update(f.File, remaining); err != nil {
+		var present image
+		if present, err = f.durable.updated(f.File, remaining); err != nil {
 			return
 		}
 		remaining -= present.bytes
-		resized := max(present.size-f.durable.size, f.durable.size-present.size)
-		if lost := cmp.Or(difference(&present, &f.durable), resized); lost > 0 {
-			resets = append(resets, reset{f, Loss{File: name, Bytes: lost}, info.Mode()})
+		lost := difference(&present, &f.durable).count
+		if lost > 0 || present.size != f.durable.size {
+			resets = append(resets, reset{
+				file: f, Loss: Loss{File: name, Bytes: lost}, state: f.durable.whole(),
+				change: f.changeTo(&present), mode: info.Mode(),
+			})
 		}
 	})
 	return resets, found, err
@@ -116,7 +160,7 @@ func (f *file) hasWriter() bool {
 	return errors.Is(err, unix.EAGAIN)
 }
 
-// restore writes the durable contents into the file itself, so that it keeps its links.
+// restore writes into the file itself, so that it keeps its links.
 func (r reset) restore() (err error) {
 	const ownerWrites = 0o200
 	if r.mode&ownerWrites == 0 {
@@ -125,9 +169,9 @@ func (r reset) restore() (err error) {
 		}
 		defer func() { err = errors.Join(err, r.Chmod(r.mode)) }()
 	}
-	writable, err := os.OpenFile(fmt.Sprint("/proc/self/fd/", r.Fd()), os.O_WRONLY, 0)
+	writable, err := os.OpenFile(pathOf(r.file.File), os.O_WRONLY, 0)
 	if err != nil {
 		return err
 	}
-	return errors.Join(r.durable.writeTo(writable), writable.Close())
+	return errors.Join(r.durable.writeTo(writable, r.state), writable.Close())
 }

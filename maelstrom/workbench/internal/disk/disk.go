@@ -3,16 +3,20 @@
 //
 // Linux reports some system calls of the node and its children to the bench (watch_linux.go). A
 // ledger follows them, and has a copy of each file as of its last sync (ledger_linux.go). A power
-// cut sets the files back to those copies. A real disk may keep any write that was not synced, so
-// the ledger leaves a file as it is whenever it is in doubt.
+// cut is aimed at a sync (aim.go). It sets the files back to those copies (cut_linux.go), or tears
+// one (tear_linux.go), and may take back renames (names_linux.go). A real disk may keep any write
+// that was not synced, so the ledger leaves a file as it is whenever it is in doubt.
 package disk
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"sync"
 	"time"
+
+	"maelraft/maelstrom/workbench/internal/faultplan"
 )
 
 // The limits of a directory whose power can be cut. The bench holds the files open, and keeps a
@@ -29,7 +33,8 @@ type Disk struct {
 
 	mu      sync.Mutex
 	delay   time.Duration
-	changed chan struct{} // closed and replaced by Slow
+	aiming  aiming
+	changed chan struct{} // closed and replaced by wakeSyncs
 	watched Watched
 }
 
@@ -48,7 +53,13 @@ type Watched struct {
 // Outcome is the effect of a power cut.
 type Outcome struct {
 	Lost []Loss
-	Kept []Doubt
+	// Renames has the new names of the files whose renames the cut has taken back.
+	Renames []string
+	// Spared has the files whose unsynced changes have survived.
+	Spared []string
+	Kept   []Doubt
+	// FoundUnsynced reports that a file or a rename was not synced, whether or not it has survived.
+	FoundUnsynced bool
 	// HadFiles reports that the directory was not empty.
 	HadFiles bool
 	// Checked reports that the bench knew what was durable in a file that may hold the node's
@@ -58,10 +69,13 @@ type Outcome struct {
 	Outside string
 }
 
-// Loss is the part of a file that was not synced.
+// Loss is what a file has lost.
 type Loss struct {
-	File  string // relative to the directory
+	File string // relative to the directory
+	// Bytes is 0 if the file has lost only a change of its size.
 	Bytes int64
+	// IsTorn reports that a truncation or a part of a write has survived.
+	IsTorn bool
 }
 
 // Doubt names a file that a power cut has left as it was, although it may not have been synced.
@@ -92,9 +106,12 @@ func New(dir string, canCut bool) (*Disk, error) {
 	return d, nil
 }
 
-// CutPower sets each file back to its last sync. The node must have exited. After an error, such as
-// for a directory beyond the limits, the files are still in a state that a power cut can leave.
-func (d *Disk) CutPower() (Outcome, error) { return d.ledger.cut() }
+// CutPower takes back what was not synced, except for some survivors. draws selects a file to tear,
+// and where. The node must have exited. After an error, such as for a directory beyond the limits,
+// the files are still in a state that a power cut can leave.
+func (d *Disk) CutPower(keeps faultplan.Survivors, draws *rand.Rand) (Outcome, error) {
+	return d.ledger.cut(keeps, draws)
+}
 
 // NoteOutput tells the disk that the node's process has printed its first output, which is usually
 // its reply to init. What it writes from then on may be its state.
@@ -157,6 +174,11 @@ func (d *Disk) Slow(delay time.Duration) {
 	defer d.mu.Unlock()
 	d.delay = delay
 	d.watched.WasSlow = d.watched.WasSlow || delay > 0
+	d.wakeSyncs()
+}
+
+// wakeSyncs makes the waiting syncs check whether they may end. The caller holds mu.
+func (d *Disk) wakeSyncs() {
 	close(d.changed)
 	d.changed = make(chan struct{})
 }

@@ -17,6 +17,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"maelraft/internal/short"
+	"maelraft/maelstrom/workbench/internal/faultplan"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -59,7 +60,7 @@ func runScript(t *testing.T, d *Disk, script string) {
 
 func mustCut(t *testing.T, d *Disk) Outcome {
 	t.Helper()
-	outcome, err := d.CutPower()
+	outcome, err := d.CutPower(faultplan.KeepNames, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -170,30 +171,49 @@ func TestUnusualCalls(t *testing.T) {
 	}
 }
 
-// The bench creates the file, and the node must not notice that.
-func TestNewFileHasTheFlagsOfItsCall(t *testing.T) {
+// The bench finds a new file by its name, which other threads may be changing.
+func TestNewFilesOfSeveralThreads(t *testing.T) {
+	t.Parallel()
 	d := newDisk(t)
-	for i, flags := range []int{unix.O_WRONLY, unix.O_RDWR | unix.O_APPEND | unix.O_CLOEXEC} {
-		var got [2]string
-		for j, dir := range []string{d.dir, t.TempDir()} {
-			asNode(t, d, func() error {
-				fd, err := unix.Open(fmt.Sprint(dir, "/", i), flags|unix.O_CREAT|unix.O_EXCL, 0o600)
-				status, _ := unix.FcntlInt(uintptr(fd), unix.F_GETFL, 0)
-				closes, _ := unix.FcntlInt(uintptr(fd), unix.F_GETFD, 0)
-				got[j] = fmt.Sprint(status, closes)
-				return errors.Join(err, unix.Close(fd))
-			})
-		}
-		if got[0] != got[1] {
-			t.Errorf("got %s, want %s", got[0], got[1])
-		}
+	runScript(t, d, `for i in 1 2 3 4; do
+		(for j in 1 2 3 4 5; do : >gone$i; rm gone$i; printf a >new$i; mv new$i $i$j; done) &
+	done; wait`)
+	if got := mustCut(t, d); len(got.Lost) != 20 || len(got.Kept) > 0 {
+		t.Errorf("got %+v", got)
 	}
 }
 
-func TestChangeOfSizeIsALoss(t *testing.T) {
+func TestFileThatTakesTheNameOfAFailedCreationLosesNothing(t *testing.T) {
+	d, outside := newDisk(t), filepath.Join(t.TempDir(), "new")
+	log := filepath.Join(d.dir, "log")
+	asNode(t, d, func() error {
+		err := os.WriteFile(outside, []byte("a"), 0o644)
+		if _, openErr := unix.Open(log, unix.O_CREAT|unix.O_PATH, 0o644); openErr == nil {
+			return errors.New("O_PATH has created a file")
+		}
+		return errors.Join(err, os.Rename(outside, log))
+	})
+	wantLog(t, d, "a", "has not seen")
+}
+
+func TestWatcherSurvivesAnErrorOfPoll(t *testing.T) {
+	d, hasFailed := newDisk(t), false
+	defer func() { poll = unix.Poll }()
+	poll = func(sources []unix.PollFd, timeout int) (int, error) {
+		if hasFailed {
+			return unix.Poll(sources, timeout)
+		}
+		hasFailed, sources[0].Revents = true, unix.POLLERR
+		return 1, nil
+	}
+	writeLog(t, d, unix.Fsync)
+	wantLog(t, d, "a", "")
+}
+
+func TestPreallocationIsALossOfNoBytes(t *testing.T) {
 	d := newDisk(t)
 	runScript(t, d, "truncate -s 4096 log")
-	if got := mustCut(t, d); !reflect.DeepEqual(got.Lost, []Loss{{"log", 4096}}) {
+	if got := mustCut(t, d); !reflect.DeepEqual(got.Lost, []Loss{{File: "log"}}) {
 		t.Errorf("got %+v", got)
 	}
 }
@@ -208,7 +228,7 @@ func TestBlocksOfZeros(t *testing.T) {
 		lost := mustCut(t, d).Lost
 		got, _ := os.ReadFile(filepath.Join(d.dir, "log"))
 		want := strings.Repeat(strings.Replace(c[0], `\0`, "\x00", 1), 2*blockSize)
-		if string(got) != want || !reflect.DeepEqual(lost, []Loss{{"log", blockSize}}) {
+		if string(got) != want || !reflect.DeepEqual(lost, []Loss{{File: "log", Bytes: blockSize}}) {
 			t.Errorf("%s was synced: the cut lost %v, and left %d bytes", c[0], lost, len(got))
 		}
 	}
@@ -267,7 +287,7 @@ func TestSparseFileIsWithinTheLimit(t *testing.T) {
 		_, writeErr := unix.Pwrite(fd, []byte("bc"), 32*MaxBytes)
 		return errors.Join(err, writeErr)
 	})
-	if got := mustCut(t, d); !reflect.DeepEqual(got.Lost, []Loss{{"log", 2}}) {
+	if got := mustCut(t, d); !reflect.DeepEqual(got.Lost, []Loss{{File: "log", Bytes: 2}}) {
 		t.Errorf("got %+v", got)
 	}
 }
@@ -288,7 +308,7 @@ func TestDirectoryBeyondTheLimitLosesNothing(t *testing.T) {
 			short.Skip(t, "it copies the largest directory")
 			d := newDisk(t)
 			writeLog(t, d, finish)
-			_, err := d.CutPower()
+			_, err := d.CutPower(faultplan.KeepNames, nil)
 			info, statErr := os.Stat(filepath.Join(d.dir, "log"))
 			if !errors.Is(err, errTooLarge) || statErr != nil || info.Size() != MaxBytes+1 {
 				t.Errorf("got %v, %v, %v", err, info, statErr)
@@ -311,7 +331,7 @@ func TestLimitOfFiles(t *testing.T) {
 			}
 			return err
 		})
-		if _, err := d.CutPower(); (err != nil) != keeps {
+		if _, err := d.CutPower(faultplan.KeepNames, nil); (err != nil) != keeps {
 			t.Errorf("the node keeps its files: %v; got %v", keeps, err)
 		}
 	}
@@ -377,6 +397,32 @@ func TestSlowSyncEndsEarly(t *testing.T) {
 	}
 }
 
+func TestHeldSyncEndsOnlyWithItsAim(t *testing.T) {
+	t.Parallel()
+	for ending, contents := range map[string]string{"cut": "", "no cut": "a"} {
+		d, hit := newDisk(t), make(chan struct{})
+		d.Slow(time.Hour)
+		node := exec.Command("dd", "of="+filepath.Join(d.dir, "log"), "conv=fsync")
+		node.Stdin = strings.NewReader("a")
+		stop, err := d.Watch(node.Start)
+		if err != nil {
+			t.Fatal(err)
+		}
+		awaitDelayed(d, 1)
+		d.SetAim(&Aim{Hit: func() { close(hit) }})
+		d.Slow(0)
+		<-hit
+		if ending == "cut" {
+			_ = node.Process.Kill()
+		} else {
+			d.SetAim(nil)
+		}
+		_ = node.Wait()
+		stop()
+		wantLog(t, d, contents, "")
+	}
+}
+
 // Each sync covers the writes before its call, in whichever order the syncs end.
 func TestSlowSyncOmitsLaterWrites(t *testing.T) {
 	t.Parallel()
@@ -402,7 +448,4 @@ func TestSlowSyncOmitsLaterWrites(t *testing.T) {
 	_ = node.Wait()
 	stop()
 	wantLog(t, d, strings.Repeat("a", syncs), "")
-	if d.ledger.earlyBytes != 0 {
-		t.Errorf("the ledger still counts %d bytes", d.ledger.earlyBytes)
-	}
 }

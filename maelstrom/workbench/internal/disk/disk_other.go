@@ -4,8 +4,11 @@ package disk
 
 import (
 	"errors"
+	"math/rand/v2"
 	"runtime"
 	"time"
+
+	"maelraft/maelstrom/workbench/internal/faultplan"
 )
 
 var errNotLinux = errors.New("it needs Linux, and this system is " + runtime.GOOS)
@@ -20,7 +23,9 @@ type ledger struct{}
 
 func newLedger(string) *ledger { return &ledger{} }
 
-func (*ledger) cut() (Outcome, error) { return Outcome{}, errNotLinux }
+func (*ledger) cut(faultplan.Survivors, *rand.Rand) (Outcome, error) {
+	return Outcome{}, errNotLinux
+}
 
 func (*ledger) close() {}
 

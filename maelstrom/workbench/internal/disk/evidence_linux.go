@@ -74,11 +74,11 @@ func (l *ledger) isDurable(f *file) bool {
 	if !f.isBuffered {
 		return true
 	}
-	var present image
-	if err := present.update(f.File, MaxBytes); err != nil {
+	present, err := f.durable.updated(f.File, MaxBytes)
+	if err != nil {
 		return false
 	}
-	return present.size == f.durable.size && difference(&present, &f.durable) == 0
+	return present.size == f.durable.size && difference(&present, &f.durable).count == 0
 }
 
 // noteOutside remembers a path that the node opens for writing, if that is outside the directory.

@@ -3,7 +3,6 @@ package disk
 import (
 	"errors"
 	"fmt"
-	"os"
 	"runtime"
 	"unsafe"
 
@@ -136,21 +135,8 @@ func respond(listener int, id uint64, errno unix.Errno) error {
 	if errno == 0 {
 		r.flags = unix.SECCOMP_USER_NOTIF_FLAG_CONTINUE
 	}
-	return send(listener, r)
-}
-
-func send(listener int, r response) error {
 	_, err := ioctl(listener, unix.SECCOMP_IOCTL_NOTIF_SEND, unsafe.Pointer(&r))
 	return err
-}
-
-// addDescriptor opens a file in the thread of a report, and returns its descriptor there.
-func addDescriptor(listener int, id uint64, f *os.File, flags uint32) (int, error) {
-	request := struct { // seccomp_notif_addfd
-		id                  uint64
-		_, source, _, flags uint32
-	}{id: id, source: uint32(f.Fd()), flags: flags}
-	return ioctl(listener, unix.SECCOMP_IOCTL_NOTIF_ADDFD, unsafe.Pointer(&request))
 }
 
 func ioctl(fd int, request uintptr, arg unsafe.Pointer) (int, error) {

@@ -24,42 +24,44 @@ var (
 	zeros   [blockSize]byte
 )
 
-// image is a copy of a file. Its zero value is that of an empty file.
+// image is a copy of a file, and never changes. Its zero value is that of an empty file.
 type image struct {
 	size   int64
 	blocks map[int64][]byte // by offset, without those of zeros; only the last may be short
 	bytes  int64            // of the file that are not in holes
 }
 
-// update makes the image a copy of a file, unless that has more data than a limit. It reuses the
-// memory of the earlier copy. The image is of no use after an error.
-func (m *image) update(f *os.File, limit int64) error {
+// updated returns a copy of a file, unless that has more data than a limit. The copy shares the
+// blocks that have not changed since this image.
+func (m image) updated(f *os.File, limit int64) (image, error) {
 	size, err := f.Seek(0, io.SeekEnd)
 	if err != nil {
-		return err
+		return image{}, err
 	}
-	earlier := m.blocks
-	*m = image{size: size, blocks: make(map[int64][]byte, len(earlier))}
+	next := image{size: size, blocks: make(map[int64][]byte, len(m.blocks))}
 	buffer := buffers.Get().(*[blockSize]byte)
 	defer buffers.Put(buffer)
 	for at := range blocksWithData(f, size) {
 		length := min(blockSize, size-at)
-		if m.bytes += length; m.bytes > limit {
-			return errTooLarge
+		next.bytes += length
+		if next.bytes > limit {
+			return image{}, errTooLarge
 		}
 		n, err := f.ReadAt(buffer[:length], at)
 		if err != nil && !errors.Is(err, io.EOF) {
-			return err
+			return image{}, err
 		}
-		if block := buffer[:n]; n < blockSize || !bytes.Equal(block, zeros[:]) {
-			m.blocks[at] = append(earlier[at][:0], block...)
+		if block := buffer[:n]; bytes.Equal(block, m.blocks[at]) {
+			next.blocks[at] = m.blocks[at]
+		} else if !bytes.Equal(block, zeros[:]) {
+			next.blocks[at] = bytes.Clone(block)
 		}
 		if int64(n) < length { // another thread has truncated the file meanwhile
-			m.size = at + int64(n)
+			next.size = at + int64(n)
 			break
 		}
 	}
-	return nil
+	return next, nil
 }
 
 // blocksWithData yields the offsets of the blocks that are not entirely in a hole.
@@ -92,31 +94,57 @@ func nextData(f *os.File, from, size int64) int64 {
 	return at
 }
 
-// writeTo makes a file a copy of the image.
-func (m *image) writeTo(f *os.File) error {
-	if err := f.Truncate(0); err != nil {
+// dataEnd returns the offset after the last byte that is not zero.
+func (m image) dataEnd() (end int64) {
+	for at, block := range m.blocks {
+		if length := len(bytes.TrimRight(block, "\x00")); length > 0 {
+			end = max(end, at+int64(length))
+		}
+	}
+	return end
+}
+
+// state is what a power cut leaves of a file: its present contents before one offset, its durable
+// ones from there to another, and zeros from there to its size.
+type state struct{ presentUntil, durableUntil, size int64 }
+
+// whole returns the state that has only the image.
+func (m image) whole() state { return state{durableUntil: m.size, size: m.size} }
+
+// writeTo puts a file into a state. The image has its durable contents.
+func (m image) writeTo(f *os.File, s state) error {
+	if err := f.Truncate(s.presentUntil); err != nil {
 		return err
 	}
 	for at, block := range m.blocks {
-		if _, err := f.WriteAt(block, at); err != nil {
+		from := max(s.presentUntil, at)
+		until := min(s.durableUntil, at+int64(len(block)))
+		if from >= until {
+			continue
+		}
+		if _, err := f.WriteAt(block[from-at:until-at], from); err != nil {
 			return err
 		}
 	}
-	return f.Truncate(m.size)
+	return f.Truncate(s.size)
 }
 
-// difference counts the bytes that differ between two images, or that only one of them has.
-func difference(one, other *image) (count int64) {
-	shared := min(one.size, other.size)
+// span counts some bytes of a file, which lie from first to end.
+type span struct{ count, first, end int64 }
+
+// difference returns the bytes that differ between two images. An image continues with zeros, so
+// preallocated space does not count.
+func difference(one, other *image) span {
+	s := span{first: max(one.size, other.size)}
 	compare := func(at int64, a, b []byte) {
 		for i := range max(len(a), len(b)) {
-			if at+int64(i) >= shared || byteAt(a, i) != byteAt(b, i) {
-				count++
+			if offset := at + int64(i); byteAt(a, i) != byteAt(b, i) {
+				s = span{s.count + 1, min(s.first, offset), max(s.end, offset+1)}
 			}
 		}
 	}
 	for at, block := range one.blocks {
-		if string(block) != string(other.blocks[at]) {
+		if !bytes.Equal(block, other.blocks[at]) {
 			compare(at, block, other.blocks[at])
 		}
 	}
@@ -125,7 +153,7 @@ func difference(one, other *image) (count int64) {
 			compare(at, block, nil)
 		}
 	}
-	return count
+	return s
 }
 
 func byteAt(block []byte, i int) byte {

@@ -2,22 +2,18 @@ package disk
 
 import (
 	"cmp"
-	"errors"
 	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"sync"
 	"syscall"
 	"time"
-
-	"golang.org/x/sys/unix"
 )
 
 // ledger knows what is durable in each file that the node has opened for writing in its directory.
-// It follows files and not names, so renames and links change nothing. A kill changes nothing
-// either: what one process has not synced, a power cut can still take from the next.
+// It follows files, whatever their names. A kill changes nothing: what one process has not synced,
+// a power cut can still take from the next.
 type ledger struct {
 	dir string
 
@@ -26,10 +22,16 @@ type ledger struct {
 	// untouched has the files that the directory had when the ledger began.
 	untouched     map[fileID]version
 	bytes         int64  // in all durable images
-	earlyBytes    int64  // in the images of slow syncs
 	sweepAt       int    // the number of files at which to look for deleted ones
 	doubtAboutAll string // why the ledger may lack a sync of any file, or ""
 	err           error  // why it has given up, or nil
+
+	// creations has each thread's last opening of a new file, until the ledger has found that file.
+	creations map[thread]opening
+	// hasRenamed reports a rename that no sync has followed. names lists the directory before it,
+	// or is nil.
+	hasRenamed bool
+	names      listing
 
 	serving []period
 	outside map[string]time.Time // when the node last opened each path outside the directory
@@ -46,13 +48,25 @@ func idOf(info fs.FileInfo) fileID {
 // file is an entry of the ledger.
 type file struct {
 	*os.File
+	id      fileID
 	durable image
 	doubt   string // why more than that may be durable, or ""
 	// isBuffered reports that the node has opened it for writes that need a sync.
 	isBuffered bool
 	// copies counts the images that were taken of it, and durableCopy is the number of durable.
 	copies, durableCopy int
+	// truncations has the least size that the node has set after each number of copies, from
+	// durableCopy on.
+	truncations map[int]int64
 }
+
+func (f *file) noteOpening(o opening) {
+	f.doubt = cmp.Or(f.doubt, o.doubt())
+	f.isBuffered = f.isBuffered || o.isBuffered()
+}
+
+// isSyncing reports whether the last sync of the file has not ended.
+func (f *file) isSyncing() bool { return f.copies > f.durableCopy }
 
 // needsImage reports whether a cut uses the durable image: to restore it, or to compare with it.
 func (f *file) needsImage() bool { return f.doubt == "" || f.isBuffered }
@@ -85,7 +99,9 @@ func (l *ledger) forgetAll() {
 	for id := range l.files {
 		l.forget(id)
 	}
+	l.dropNames()
 	l.files = map[fileID]*file{}
+	l.creations = map[thread]opening{}
 	l.bytes, l.sweepAt = 0, firstSweep
 }
 
@@ -105,15 +121,19 @@ func (l *ledger) forgetDeleted() {
 	l.sweepAt = min(max(2*len(l.files), firstSweep), MaxFiles)
 }
 
-// update makes a change to the ledger. After an error, the ledger holds nothing until the next
-// power cut.
-func (l *ledger) update(change func() error) {
+// update makes a change to the ledger for a call of a thread. After an error, the ledger holds
+// nothing until the next power cut.
+func (l *ledger) update(t thread, change func() error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.err != nil {
 		return
 	}
-	if l.err = change(); l.err != nil {
+	l.err = l.findCreated(t)
+	if l.err == nil {
+		l.err = change()
+	}
+	if l.err != nil {
 		l.forgetAll()
 	}
 }
@@ -124,112 +144,11 @@ func (l *ledger) contains(path string) bool {
 	return err == nil && strings.HasPrefix(resolved+"/", l.dir+"/")
 }
 
-// add enters a file that the node opens, with no durable data. It returns nil if the ledger has the
-// file already, or cannot follow it.
-func (l *ledger) add(o opening) (*file, error) {
-	path := o.path
-	info, err := os.Stat(path)
-	if err != nil || !info.Mode().IsRegular() {
-		return nil, nil
-	}
-	if known := l.files[idOf(info)]; known != nil {
-		known.doubt = cmp.Or(known.doubt, o.doubt())
-		known.isBuffered = known.isBuffered || o.isBuffered()
-		return nil, nil
-	}
-	if !l.contains(path) {
-		return nil, nil
-	}
-	if len(l.files) >= l.sweepAt {
-		l.forgetDeleted()
-	}
-	if len(l.files) >= MaxFiles {
-		return nil, errTooLarge
-	}
-	handle, err := os.Open(path)
-	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) {
-		return nil, nil
-	}
-	if err != nil {
-		return nil, err
-	}
-	if opened, err := handle.Stat(); err != nil || !os.SameFile(opened, info) {
-		return nil, handle.Close() // another thread has replaced it
-	}
-	// Reading ahead would fill the holes of a preallocated file with zeros to copy.
-	_ = unix.Fadvise(int(handle.Fd()), 0, 0, unix.FADV_RANDOM)
-	f := &file{File: handle, doubt: o.doubt(), isBuffered: o.isBuffered()}
-	l.files[idOf(info)] = f
-	return f, nil
-}
-
-// copy takes the present contents of a file as durable.
-func (l *ledger) copy(f *file) error {
-	if !f.needsImage() {
-		return nil
-	}
-	f.copies++
-	f.durableCopy = f.copies
-	try := func() error {
-		l.bytes -= f.durable.bytes
-		err := f.durable.update(f.File, MaxBytes-l.bytes)
-		l.bytes += f.durable.bytes
-		return err
-	}
-	if err := try(); !errors.Is(err, errTooLarge) {
-		return err
-	}
-	l.forgetDeleted()
-	if err := try(); !errors.Is(err, fs.ErrClosed) { // it was among the deleted files
-		return err
-	}
-	return nil
-}
-
-// sync notes that the node syncs a file. slow is nil for a sync without a delay.
-func (l *ledger) sync(id fileID, slow slowSync) {
-	l.update(func() error {
-		if f := l.files[id]; f != nil { // the real disk can write while the bench copies
-			_ = unix.SyncFileRange(int(f.Fd()), 0, 0, unix.SYNC_FILE_RANGE_WRITE)
-		}
-		return l.copyForSync(id, slow)
-	})
-}
-
-// copyForSync makes a file durable, now or at the end of a slow sync. Without room for another
-// image, it does so now: a real disk may finish a write before the sync returns.
-func (l *ledger) copyForSync(id fileID, slow slowSync) error {
-	if l.files[id] == nil || (slow != nil && l.copyEarly(id, slow)) {
-		return nil
-	}
-	return l.copy(l.files[id])
-}
-
-// syncInodes notes that the node syncs the files with some inodes. A layered file system may show
-// other numbers for a mapping than for its file, so all files count as synced if none has one.
-func (l *ledger) syncInodes(inodes []uint64, slow slowSync) {
-	l.update(func() error {
-		isAny := false
-		for id := range l.files {
-			isAny = isAny || slices.Contains(inodes, id.inode)
-		}
-		for id := range l.files {
-			if isAny && !slices.Contains(inodes, id.inode) {
-				continue
-			}
-			if err := l.copyForSync(id, slow); err != nil {
-				return err
-			}
-		}
-		return nil
-	})
-}
-
-// doubt notes that data of a file may become durable without a sync.
-func (l *ledger) doubt(id fileID, why string) {
-	l.update(func() error {
+// change changes the entry of a file for a call of a thread, if the ledger has that file.
+func (l *ledger) change(t thread, id fileID, change func(*file)) {
+	l.update(t, func() error {
 		if f := l.files[id]; f != nil {
-			f.doubt = why
+			change(f)
 		}
 		return nil
 	})

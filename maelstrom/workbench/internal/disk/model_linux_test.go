@@ -13,6 +13,7 @@ import (
 	"pgregory.net/rapid"
 
 	"maelraft/internal/testseed"
+	"maelraft/maelstrom/workbench/internal/faultplan"
 )
 
 // inode is the model of a file.
@@ -144,7 +145,7 @@ func (m *model) Wipe(t *rapid.T) {
 }
 
 func (m *model) Cut(t *rapid.T) {
-	outcome, err := m.disk.CutPower()
+	outcome, err := m.disk.CutPower(faultplan.KeepNames, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -162,17 +163,14 @@ func (m *model) Cut(t *rapid.T) {
 	}
 }
 
-// checkLoss checks the count of a file's lost bytes. Zeros at its end may have been a hole.
+// checkLoss checks the count of a file's lost bytes. Zeros at its end do not count.
 func checkLoss(t *rapid.T, outcome Outcome, name string, f *inode) {
 	size := max(len(f.present), len(f.durable))
 	before, after := resized(f.present, size), resized(f.durable, size)
-	var least, most, got int64
+	var want, got int64
 	for i := range size {
 		if before[i] != after[i] {
-			least++
-		}
-		if before[i] != after[i] || i >= min(len(f.present), len(f.durable)) {
-			most++
+			want++
 		}
 	}
 	for _, loss := range outcome.Lost {
@@ -180,8 +178,8 @@ func checkLoss(t *rapid.T, outcome Outcome, name string, f *inode) {
 			got = loss.Bytes
 		}
 	}
-	if got < least || got > most {
-		t.Fatalf("%s has lost %d to %d bytes, got %+v", name, least, most, outcome)
+	if got != want {
+		t.Fatalf("%s has lost %d bytes, got %+v", name, want, outcome)
 	}
 }
 

@@ -80,13 +80,9 @@ func (t thread) path(dir int32, address uint64) (string, error) {
 	return base + "/" + path, nil // Join would resolve ".." without regard to symbolic links
 }
 
-// umask returns the thread's umask, and whether it creates files as the bench's own user.
-func (t thread) umask() (umask uint32, isOurUser bool) {
-	status, _ := os.ReadFile(t.proc("status")) // after an error, neither line is found
-	_, text, _ := strings.Cut(string(status), "\nUmask:")
-	_, err := fmt.Sscanf(text, "%o", &umask)
-	ourIDs := fmt.Sprintf("\nUid:\t%d\t%[2]d\t%[2]d\t%[2]d\n", os.Getuid(), os.Geteuid())
-	return umask, err == nil && strings.Contains(text, ourIDs)
+func (t thread) hasExited() bool {
+	_, err := os.Stat(t.proc(""))
+	return errors.Is(err, fs.ErrNotExist)
 }
 
 // mappedInodes returns the inodes of the files that a range of memory maps.

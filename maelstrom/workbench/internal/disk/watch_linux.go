@@ -102,11 +102,15 @@ func (w *watcher) serve(woken *os.File) {
 		{Fd: int32(w.listener), Events: unix.POLLIN}, {Fd: int32(woken.Fd()), Events: unix.POLLIN},
 	}
 	for {
-		if _, err := unix.Poll(sources, -1); err != nil {
+		if _, err := poll(sources, -1); err != nil {
 			continue // a signal has interrupted it
 		}
-		if sources[0].Revents&unix.POLLIN == 0 || sources[1].Revents != 0 {
+		events := sources[0].Revents
+		if events&(unix.POLLHUP|unix.POLLNVAL) != 0 || sources[1].Revents != 0 {
 			return
+		}
+		if events&unix.POLLIN == 0 {
+			continue // POLLERR: a signal came while the kernel waited for the listener's lock
 		}
 		if n, err := receive(w.listener); err == nil {
 			w.working.Go(func() { w.answer(n) })
@@ -114,13 +118,13 @@ func (w *watcher) serve(woken *os.File) {
 	}
 }
 
+// poll is replaced in a test.
+var poll = unix.Poll
+
 // report is a call that waits for its response.
 type report struct {
 	notification
-	// descriptor is the call's result, if the bench has executed it as opening describes.
-	descriptor *os.File
-	opening    opening
-	slow       slowSync // nil unless the call is a sync on a slow disk
+	copies []copied // of the files that the call syncs
 }
 
 // answer lets a call proceed after its effects on the disk.
@@ -139,9 +143,6 @@ func (w *watcher) answer(n notification) {
 			w.disk.note(func(seen *Watched) { seen.WritesThrough = true })
 		}
 		w.record(call, r)
-	}
-	if r.descriptor != nil && r.handOver(w.listener) == nil {
-		return
 	}
 	err := respond(w.listener, n.id, errno)
 	if err != nil && !errors.Is(err, unix.ENOENT) { // which means that the thread is gone

@@ -34,7 +34,7 @@ var examples = map[string]string{
 	OneWay:    `"one-way n0 -> n1 n2" or "one-way others -> n0"`,
 	Kill:      `"kill n0 n1"`,
 	Pause:     `"pause n0 n1"`,
-	PowerCut:  `"power-cut all"`,
+	PowerCut:  `"power-cut all" or "power-cut n0 keep=torn"`,
 	Wipe:      `"wipe n0"`,
 	SlowDisk:  `"slow-disk n0 200ms"`,
 	Slow:      `"slow n0 200ms", "slow n0 n1 | n2 40ms" or "slow n0 -> n1 40ms"`,
@@ -117,7 +117,9 @@ func (l *Line) parse(words []string) (err error) {
 		return l.parseSlow(words)
 	case SlowDisk:
 		return l.parseSlowDisk(words)
-	case Partition, OneWay, Kill, Pause, PowerCut, Wipe:
+	case PowerCut:
+		return l.parsePowerCut(words)
+	case Partition, OneWay, Kill, Pause, Wipe:
 		return l.parseTargets(words)
 	}
 	if remedy, ok := otherNames[l.Fault]; ok {
@@ -207,6 +209,23 @@ func (l *Line) parseSlowDisk(words []string) error {
 		return err
 	}
 	return fmt.Errorf("%s needs nodes and a delay, as in %s", l.Fault, examples[l.Fault])
+}
+
+// parsePowerCut parses nodes and optional survivors.
+func (l *Line) parsePowerCut(words []string) error {
+	last := len(words) - 1
+	if last < 0 {
+		return l.parseTargets(words)
+	}
+	keeps, isNamed := strings.CutPrefix(strings.ToLower(words[last]), keepPrefix)
+	if !isNamed {
+		return l.parseTargets(words)
+	}
+	if !slices.Contains(survivors, keeps) {
+		return unknown("value of "+keepPrefix, keeps, survivors)
+	}
+	l.Keeps = Survivors(keeps)
+	return l.parseTargets(words[:last])
 }
 
 // parseTargets parses the nodes of a fault. A semicolon separates two sets of links.

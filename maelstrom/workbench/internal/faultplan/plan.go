@@ -39,6 +39,23 @@ func OnDisks(fault string) bool { return fault == Wipe || WatchesSyncs(fault) }
 // WatchesSyncs reports whether a fault needs to see the nodes' syncs.
 func WatchesSyncs(fault string) bool { return fault == PowerCut || fault == SlowDisk }
 
+// Survivors says what outlasts a power cut, besides all that was synced.
+type Survivors string
+
+// The survivors, as a plan names them after keepPrefix.
+const (
+	KeepNothing    Survivors = "nothing"    // the cut also takes back renames
+	KeepNames      Survivors = "names"      // no change of a file's contents survives
+	KeepTorn       Survivors = "torn"       // all survives, except for a part of one file
+	KeepEverything Survivors = "everything" // as in a kill
+)
+
+const keepPrefix = "keep="
+
+var survivors = []string{
+	string(KeepNothing), string(KeepNames), string(KeepTorn), string(KeepEverything),
+}
+
 // End is the Until of a fault that lasts as long as the load, and the From of a KillOfAll.
 const End = time.Duration(math.MaxInt64)
 
@@ -66,6 +83,8 @@ type Line struct {
 	// Each is 0 for the value that a drawn fault has.
 	Percent float64
 	Delay   time.Duration
+	// Keeps is what survives a power cut, or "" if the seed selects that.
+	Keeps Survivors
 }
 
 // Target has the groups of nodes whose links a fault affects, or the one group that it hits.
@@ -130,13 +149,15 @@ func (l Line) Separator() string {
 	return bar
 }
 
-// Value returns the share or the delay as a file has it, or "" if the line has neither.
+// Value returns the share, the delay or the survivors as a file has them, or "".
 func (l Line) Value() string {
 	switch {
 	case l.Percent > 0:
 		return strconv.FormatFloat(l.Percent, 'f', -1, 64) + "%"
 	case l.Delay > 0:
 		return l.Delay.String()
+	case l.Keeps != "":
+		return keepPrefix + string(l.Keeps)
 	}
 	return ""
 }

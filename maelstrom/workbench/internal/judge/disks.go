@@ -7,14 +7,18 @@ import (
 
 	"maelraft/maelstrom/internal/base/printable"
 	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/figures"
 	"maelraft/maelstrom/workbench/process"
 )
 
-// isCrashAfterLoss reports whether an error is the crash of a node after a power cut has lost data.
-// A node may rightly refuse to go on after a wipe.
+// isCrashAfterLoss reports whether an error is the crash of a node that has lost data in a power
+// cut. A node may rightly refuse to go on after a wipe.
 func (e *Evidence) isCrashAfterLoss(err error) bool {
-	hasOnlyLostUnsynced := len(e.Disks.Lost) > 0 && len(e.Disks.Wiped) == 0
-	return hasOnlyLostUnsynced && errors.As(err, new(*process.CrashError)) && !e.wasInterrupted(err)
+	var crash *process.CrashError
+	if !errors.As(err, &crash) || len(e.Disks.Wiped) > 0 || e.wasInterrupted(err) {
+		return false
+	}
+	return slices.ContainsFunc(e.Disks.Cuts[crash.Node], figures.Losses.HasLoss)
 }
 
 // crashAfterLoss rejects nodes that cannot run on what a real disk could have left.
@@ -51,6 +55,8 @@ func (e *Evidence) whyCutsCheckedNothing() string {
 	d := e.Disks
 	switch {
 	case d.Checked:
+	case d.MayHideLoss != "" && e.Test.Faults.InScenarios != "":
+		// The user has not asked for these cuts. The result lists the file as not checked.
 	case d.MayHideLoss != "":
 		return printable.Sprintf("%s was left unchanged, because %s. Let the node itself open the "+
 			"file by name, either never or always with O_DSYNC, and write it with plain calls. "+
@@ -99,6 +105,6 @@ func interruptedCall(e *Evidence) []cause {
 		return nil
 	}
 	return []cause{forBoth(testRule("interrupted-call"), checker.Unknown,
-		"A signal can interrupt an open or a sync while the bench watches it, although a local "+
+		"A signal can interrupt a call on a file while the bench watches it, although a local "+
 			"disk would not allow that. Repeat the call after EINTR, or set SA_RESTART.")}
 }

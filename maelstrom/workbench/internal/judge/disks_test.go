@@ -12,21 +12,25 @@ import (
 )
 
 func TestWhichCrashesAPowerCutMakesInvalid(t *testing.T) {
-	lost := figures.Disks{Lost: map[string]int64{"n0/log": 1}}
-	wiped := figures.Disks{Lost: lost.Lost, Wiped: []string{"n0"}}
-	crash := &process.CrashError{Tail: []string{"bad header"}}
-	interrupted := &process.CrashError{Tail: []string{"fsync: Interrupted system call"}}
+	lossy := figures.Losses{Renames: []string{"n0/log"}}
+	lost := figures.Disks{Cuts: map[string][]figures.Losses{"n0": {lossy, {}}, "n1": {{}}}}
+	wiped := figures.Disks{Cuts: lost.Cuts, Wiped: []string{"n0"}}
+	crash := &process.CrashError{Node: "n0", Tail: []string{"bad header"}}
+	interrupted := &process.CrashError{Node: "n0", Tail: []string{"fsync: Interrupted system call"}}
+	spared, uncut := &process.CrashError{Node: "n1"}, &process.CrashError{Node: "n2"}
 	other := errors.New("EINTR")
 	for name, c := range map[string]struct {
 		e                   *Evidence
 		isInvalid, getsHint bool
 	}{
-		"after a loss":    {&Evidence{Watched: true, Disks: lost, Failure: crash}, true, false},
-		"without a loss":  {&Evidence{Watched: true, Failure: crash}, false, false},
-		"after a wipe":    {&Evidence{Watched: true, Disks: wiped, Failure: crash}, false, false},
-		"no crash":        {&Evidence{Watched: true, Disks: lost, Failure: other}, false, false},
-		"EINTR":           {&Evidence{Watched: true, Disks: lost, Failure: interrupted}, false, true},
-		"unwatched EINTR": {&Evidence{Failure: interrupted}, false, false},
+		"after a loss":     {&Evidence{Watched: true, Disks: lost, Failure: crash}, true, false},
+		"without a loss":   {&Evidence{Watched: true, Failure: crash}, false, false},
+		"at a spared node": {&Evidence{Watched: true, Disks: lost, Failure: spared}, false, false},
+		"at an uncut node": {&Evidence{Watched: true, Disks: lost, Failure: uncut}, false, false},
+		"after a wipe":     {&Evidence{Watched: true, Disks: wiped, Failure: crash}, false, false},
+		"no crash":         {&Evidence{Watched: true, Disks: lost, Failure: other}, false, false},
+		"EINTR":            {&Evidence{Watched: true, Disks: lost, Failure: interrupted}, false, true},
+		"unwatched EINTR":  {&Evidence{Failure: interrupted}, false, false},
 	} {
 		isInvalid, getsHint := crashAfterLoss(c.e) != nil, interruptedCall(c.e) != nil
 		if isInvalid != c.isInvalid || getsHint != c.getsHint {
@@ -70,5 +74,17 @@ func TestWhichFaultsOfDisksAreMissed(t *testing.T) {
 	}
 	if found := missedDiskFault(&Evidence{DiskFailure: errors.New("no")}); len(found) != 1 {
 		t.Errorf("a failure: got %+v", found)
+	}
+}
+
+func TestCutsOfScenariosNeedNotKnowAFile(t *testing.T) {
+	for disks, isMissed := range map[*figures.Disks]bool{
+		{MayHideLoss: "n0/log"}: false, {Outside: "/log"}: true,
+	} {
+		e := &Evidence{Disks: *disks, Facts: &figures.Facts{}}
+		e.Test.Faults.InScenarios = "power-cut"
+		if found := missedDiskFault(e); (found != nil) != isMissed {
+			t.Errorf("%+v: got %+v", disks, found)
+		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"maelraft/maelstrom/workbench/checker/isolation"
 	"maelraft/maelstrom/workbench/checker/sets"
+	"maelraft/maelstrom/workbench/figures"
 	"maelraft/maelstrom/workbench/internal/raftcheck"
 	"maelraft/maelstrom/workbench/members"
 	"maelraft/maelstrom/workbench/process"
@@ -35,7 +36,9 @@ func TestWhatCountsAfterEachEnding(t *testing.T) {
 	ignoring := func(e *Evidence) { e.Test.Rules.IgnoresStarvation = true }
 	noIdleTime := func(e *Evidence) { e.AlwaysSaturated = true }
 	noRing := func(e *Evidence) { e.RefusedRing = true }
-	lostBytes := func(e *Evidence) { e.Disks.Lost = map[string]int64{"n0/log": 1} }
+	lostBytes := func(e *Evidence) {
+		e.Disks.AddCut("", figures.Losses{Lost: map[string]int64{"n0/log": 1}})
+	}
 	doubts := func(e *Evidence) { e.checked.Strict.Doubt("hard", "") }
 	wrong := func(e *Evidence) { strictly("G0")(e); officially("G0")(e) }
 	for name, c := range map[string]struct {

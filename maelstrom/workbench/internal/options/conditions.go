@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"maelraft/maelstrom/internal/base/printable"
+	"maelraft/maelstrom/workbench/internal/faultplan"
 	"maelraft/maelstrom/workbench/internal/spec"
 )
 
@@ -86,6 +87,14 @@ func (o Request) setupConditions(t spec.Test) []string {
 func (o Request) drawnCondition(names []string) string {
 	if o.Added.AsMaelstrom { // kills and pauses share a schedule
 		names = strings.Split(strings.Replace(o.Nemesis, "kill,pause", "kill or pause", 1), ",")
+	}
+	if i := slices.Index(names, faultplan.PowerCut); i >= 0 && o.firstFaults().PacesCuts {
+		const paced = "power-cut, again after every few served requests"
+		others := slices.Delete(slices.Clone(names), i, i+1)
+		if len(others) == 0 {
+			return paced
+		}
+		return o.drawnCondition(others) + "; " + paced
 	}
 	return fmt.Sprintf("%s, each starting or ending every %g s on average",
 		strings.Join(names, ", "), o.interval())

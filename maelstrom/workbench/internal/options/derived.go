@@ -52,7 +52,7 @@ func (o Request) firstFaults() faults.Window {
 	margin := faults.Margin(limit)
 	switch {
 	case o.fitsFaults():
-		return faults.Window{Earliest: margin, Latest: limit - margin}
+		return faults.Window{Earliest: margin, Latest: limit - margin, PacesCuts: true}
 	case o.judgesSafetyOnly() && !o.MaelstromQuirks: // a student cannot lengthen the course's test
 		return faults.Window{Latest: limit - margin}
 	}

@@ -35,6 +35,8 @@ type Additions struct {
 	LastCut bool
 	// Staleness makes seq-kv as stale as it may be at the end of the load.
 	Staleness bool
+	// CutsPower makes each kill of a scenario a power cut.
+	CutsPower bool
 	// Scenario, if not nil, is the scenario of a lesson, which --scenario need not offer.
 	Scenario *scenario.Scenario
 

@@ -71,6 +71,9 @@ func (o Request) describe(cluster []*transport.Remote) spec.Test {
 			Command: func(planCopy string) string { return o.WithStoredPlan(planCopy).Command() },
 		},
 	}
+	if o.Added.CutsPower {
+		t.Faults.InScenarios = faults.PowerCut
+	}
 	if o.Added.AsMaelstrom {
 		t.Nodes.MaelstromLauncher = true
 		t.Load.MaelstromPhases = true

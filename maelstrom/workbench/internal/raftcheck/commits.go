@@ -57,6 +57,9 @@ func (c *checker) recordCommit(r *reign, m *message) {
 		return
 	}
 	r.commit = claim{position{m.LeaderCommit.N, term}, r.term, m}
+	if c.needsOwnCopy(r) {
+		c.nodes[r.node].counted = r.commit
+	}
 	c.addCommitter(r)
 	if r.commit.index > c.commit.index {
 		c.commit = r.commit
@@ -66,6 +69,25 @@ func (c *checker) recordCommit(r *reign, m *message) {
 			c.checkCompleteness(other, r.commit, m)
 		}
 	}
+}
+
+// needsOwnCopy reports whether a leader's last commit rests on a majority only with its own copy of
+// the entry. Otherwise it may write to its disk while it replicates (thesis §10.2.1).
+func (c *checker) needsOwnCopy(r *reign) bool {
+	if r.commit.position.term != r.term {
+		return false // an earlier leader may have committed it
+	}
+	mayChange := c.premise != PaperRaft && c.members.Sign != ""
+	if mayChange || c.met&needFixedMembers == 0 {
+		return false // the majority is not known
+	}
+	followers := 0
+	for _, a := range r.match {
+		if a.index >= r.commit.index {
+			followers++
+		}
+	}
+	return followers == c.majority()-1
 }
 
 // addCommitter adds a leader to committers. A new leader is thus compared with few commits, and not

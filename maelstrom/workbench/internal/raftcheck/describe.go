@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"maelraft/maelstrom/workbench/internal/raftmsg"
+	"maelraft/maelstrom/workbench/report"
 )
 
 // describe returns one line about a message, with Figure 2's names for its fields.
@@ -55,4 +56,18 @@ func describeEntries(m *message) string {
 		return m.end().String()
 	}
 	return fmt.Sprintf("%d entries up to %v", len(m.Entries), m.end())
+}
+
+// promiseOf names a message that its sender had to remember after a restart.
+func promiseOf(m *message) report.Promise {
+	what := fmt.Sprint(m.Kind)
+	switch {
+	case m.Granted:
+		what = "its vote"
+	case m.Success:
+		what = "its acknowledgement"
+	}
+	text := fmt.Sprintf("%s sent %s to %s at %.3f s, in term %d",
+		m.From, what, m.To, m.time.Seconds(), m.Term)
+	return report.Promise{At: m.time, Text: text}
 }

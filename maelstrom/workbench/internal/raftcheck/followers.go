@@ -14,6 +14,18 @@ func (n *node) hold(h claim) {
 	}
 }
 
+// dropUnstored withdraws the claims that need not outlast a restart of n. Only the entries that it
+// has acknowledged, or has counted toward a majority, must have reached its disk.
+func (c *checker) dropUnstored(n *node) {
+	_, hasCounted := n.lastHeld(func(h claim) bool {
+		return n.counted.by != nil && c.tree.has(h.position, n.counted.position)
+	})
+	n.holds = slices.DeleteFunc(n.holds, func(h claim) bool { return !h.by.Success })
+	if hasCounted {
+		n.hold(n.counted)
+	}
+}
+
 // lastHeld returns the highest entry in n's log whose claim meets a condition.
 func (n *node) lastHeld(meets func(claim) bool) (claim, bool) {
 	for _, h := range slices.Backward(n.holds) {

@@ -137,6 +137,12 @@ var stories = []struct {
 		s.restart("n1")
 		s.askVote("n1", "n2", 2, position{1, 1})
 	}},
+	{"a leader loses an entry that it has counted", "acknowledged-entries-stay", func(s *script) {
+		loseOwnEntry(s, "n2")
+	}},
+	{"a leader loses an entry that is on a majority without it", "", func(s *script) {
+		loseOwnEntry(s, "n2", "n3")
+	}},
 	{"commit without an acknowledgement", "commit-by-majority", func(s *script) {
 		s.deliver(s.offer("n1", "n2", 1, position{1, 1}, 1, 1))
 		s.offer("n1", "n2", 1, position{2, 1}, 2)
@@ -292,5 +298,37 @@ func TestLostEntryMayBeAnUncheckedHeartbeat(t *testing.T) {
 	if len(f) != 1 || !strings.Contains(f[0].Text, "only by accepting a heartbeat") ||
 		f[0].Circumstance != Undecided {
 		t.Errorf("%+v", f)
+	}
+}
+
+// loseOwnEntry lets the leader commit an entry with some followers, and restart without it.
+func loseOwnEntry(s *script, followers ...string) {
+	for _, id := range followers {
+		s.accept(s.offer("n1", id, 1, empty, 0, 1, 1, 1))
+	}
+	s.offer("n1", "n2", 1, position{3, 1}, 3)
+	s.restart("n1")
+	s.askVote("n1", "n2", 2, position{1, 1})
+}
+
+func TestFindingNamesTheMessageBeforeTheRestart(t *testing.T) {
+	s := started()
+	s.restart("n2")
+	s.grant(s.askVote("n3", "n2", 1, empty))
+	const want = "n2 sent its vote to n1 at 0.003 s, in term 1"
+	if got := s.check(t).Findings[0].Promise; got.Text != want || got.At != 3*time.Millisecond {
+		t.Errorf("got %+v", got)
+	}
+}
+
+func TestOwnCopyCountsOnlyWithAKnownMajority(t *testing.T) {
+	s := started() // no candidate asks n3, so it may be no member
+	loseOwnEntry(s, "n2")
+	journal := s.journal()
+	for _, cluster := range []Cluster{{Premise: SomeRaft}, {ChangesMembers: true}} {
+		cluster.Nodes, cluster.HasDirectories = s.nodes, true
+		if r, err := Check(bytes.NewReader(journal), cluster); err != nil || len(r.Findings) > 0 {
+			t.Errorf("%+v: got %+v, %v", cluster, r.Findings, err)
+		}
 	}
 }

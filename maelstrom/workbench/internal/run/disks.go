@@ -2,9 +2,11 @@ package run
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"io"
 	"maps"
+	"math/rand/v2"
 	"path/filepath"
 	"slices"
 	"sync"
@@ -25,6 +27,21 @@ type disks struct {
 	mu      sync.Mutex
 	effects figures.Disks
 	failure error // of the first fault that has not had its full effect
+	// connections has those to each node since it last recovered from a power cut.
+	connections map[string]*connections
+}
+
+// connections stands for the clients' connections to a node. A real client gets a reset when the
+// node is back from a power cut. Otherwise all clients would idle until their timeouts.
+type connections struct {
+	ctx   context.Context
+	reset func()
+	isCut bool
+}
+
+func newConnections() *connections {
+	ctx, reset := context.WithCancel(context.Background())
+	return &connections{ctx: ctx, reset: reset}
 }
 
 // openDisks prepares the faults of disks, if the test has any. The bench watches the nodes' system
@@ -35,6 +52,7 @@ func (b *bench) openDisks(cfg *process.Config) error {
 		return nil
 	}
 	b.disks.byNode = map[string]*disk.Disk{}
+	b.disks.connections = map[string]*connections{}
 	for _, id := range cfg.Nodes {
 		dir := filepath.Join(b.dir.File(store.DataDir), id)
 		d, err := disk.New(dir, b.Test.Faults.Has(faultplan.PowerCut))
@@ -42,6 +60,7 @@ func (b *bench) openDisks(cfg *process.Config) error {
 			return err
 		}
 		b.disks.byNode[id] = d
+		b.disks.connections[id] = newConnections()
 	}
 	if slices.ContainsFunc(names, faultplan.WatchesSyncs) {
 		b.Watched = true
@@ -53,7 +72,7 @@ func (b *bench) openDisks(cfg *process.Config) error {
 // closeDisks adds the effects of the faults to the evidence. The nodes must have exited.
 func (b *bench) closeDisks() {
 	b.Disks, b.DiskFailure = b.disks.effects, b.disks.failure
-	hasCutInVain := len(b.Disks.HasLost) > 0 && !b.Disks.Checked
+	hasCutInVain := len(b.Disks.Cuts) > 0 && !b.Disks.Checked
 	for _, id := range slices.Sorted(maps.Keys(b.disks.byNode)) {
 		d := b.disks.byNode[id]
 		if file := d.StateFile(); hasCutInVain && file != "" {
@@ -61,8 +80,10 @@ func (b *bench) closeDisks() {
 		}
 		d.Close()
 		watched := d.Watched()
-		b.Disks.DelayedSyncs += watched.Delayed
-		b.Disks.Undelayed = b.Disks.Undelayed || (watched.WasSlow && watched.WritesThrough)
+		if b.Test.Faults.Has(faultplan.SlowDisk) { // the delays of a scenario are no fault
+			b.Disks.DelayedSyncs += watched.Delayed
+			b.Disks.Undelayed = b.Disks.Undelayed || (watched.WasSlow && watched.WritesThrough)
+		}
 		b.RefusedRing = b.RefusedRing || watched.RefusedRing
 	}
 }
@@ -102,19 +123,49 @@ func (o *noticedOutput) Read(p []byte) (int, error) {
 	return n, err
 }
 
-func (s *disks) CutPower(id string) {
-	outcome, err := s.byNode[id].CutPower()
+// untilRecovery returns the context of a request to a node. It ends when the node is back from a
+// power cut.
+func (s *disks) untilRecovery(ctx context.Context, id string) (context.Context, func()) {
+	if len(s.byNode) == 0 {
+		return ctx, func() {}
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	ctx, cancel := context.WithCancel(ctx)
+	stop := context.AfterFunc(s.connections[id].ctx, cancel)
+	return ctx, func() {
+		stop()
+		cancel()
+	}
+}
+
+func (s *disks) Started(id string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if c := s.connections[id]; c != nil && c.isCut {
+		c.reset()
+		s.connections[id] = newConnections()
+	}
+}
+
+func (s *disks) SetAim(id string, aim *disk.Aim) {
+	if d := s.byNode[id]; d != nil {
+		d.SetAim(aim)
+	}
+}
+
+func (s *disks) CutPower(id string, keeps faultplan.Survivors, draws *rand.Rand) {
+	outcome, err := s.byNode[id].CutPower(keeps, draws)
 	s.noteFailure("cut the power of "+id, err)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.effects.AddCut(id, len(outcome.Lost) > 0)
+	s.connections[id].isCut = true
+	s.effects.AddCut(id, lossesOf(id, outcome))
+	s.effects.FoundUnsynced = s.effects.FoundUnsynced || outcome.FoundUnsynced
 	s.effects.HadFiles = s.effects.HadFiles || outcome.HadFiles
 	s.effects.GaveUp = s.effects.GaveUp || err != nil
 	s.effects.Checked = s.effects.Checked || outcome.Checked
 	s.effects.Outside = cmp.Or(s.effects.Outside, outcome.Outside)
-	for _, loss := range outcome.Lost {
-		s.effects.AddLoss(id+"/"+loss.File, loss.Bytes)
-	}
 	for _, doubt := range outcome.Kept {
 		file := id + "/" + doubt.File
 		s.effects.AddKept(file, doubt.Why)
@@ -122,6 +173,29 @@ func (s *disks) CutPower(id string) {
 			s.effects.MayHideLoss = cmp.Or(s.effects.MayHideLoss, file)
 		}
 	}
+}
+
+// lossesOf returns what a node has lost in a power cut.
+func lossesOf(id string, outcome disk.Outcome) figures.Losses {
+	losses := figures.Losses{Lost: map[string]int64{}}
+	for _, loss := range outcome.Lost {
+		file := id + "/" + loss.File
+		if loss.Bytes == 0 {
+			losses.Resized = append(losses.Resized, file)
+			continue
+		}
+		losses.Lost[file] = loss.Bytes
+		if loss.IsTorn {
+			losses.Torn = append(losses.Torn, file)
+		}
+	}
+	for _, name := range outcome.Renames {
+		losses.Renames = append(losses.Renames, id+"/"+name)
+	}
+	for _, name := range outcome.Spared {
+		losses.Spared = append(losses.Spared, id+"/"+name)
+	}
+	return losses
 }
 
 func (s *disks) Wipe(id string) {

@@ -39,6 +39,8 @@ func (t *loadTarget) Connect(node string) (string, workload.RoundTrip) {
 	c := t.cluster.Net.AddClient()
 	t.clients.Store(c.ID, c)
 	return c.ID, func(ctx context.Context, request []byte) ([]byte, error) {
+		ctx, cancel := t.disks.untilRecovery(ctx, node)
+		defer cancel()
 		reply, err := c.RoundTrip(ctx, node, request)
 		if err != nil {
 			t.mu.Lock()

@@ -13,7 +13,7 @@ import (
 func (b *bench) storeFaults() {
 	text := b.Test.Faults.Plan.Text
 	if b.Test.Faults.Plan.Path == "" {
-		if len(b.Test.Faults.Names()) == 0 || b.nemesis == nil {
+		if len(b.Test.Faults.Drawn) == 0 || b.nemesis == nil {
 			return
 		}
 		text = b.drawnPlan()

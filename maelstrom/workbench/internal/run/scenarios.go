@@ -1,6 +1,7 @@
 package run
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strconv"
@@ -8,6 +9,7 @@ import (
 	"time"
 
 	"maelraft/maelstrom/workbench/history"
+	"maelraft/maelstrom/workbench/internal/faultplan"
 	"maelraft/maelstrom/workbench/internal/raftmsg"
 	"maelraft/maelstrom/workbench/internal/scenario"
 	"maelraft/maelstrom/workbench/report"
@@ -29,7 +31,9 @@ func (b *bench) runLoad(ctx context.Context) error {
 			Waiting: b.sayWaiting,
 		}
 		if b.Test.Nodes.HasDirectories {
-			cfg.Kill = func(node string) func() { return b.nemesis.Kill(ctx, node) }
+			fault := cmp.Or(b.Test.Faults.InScenarios, faultplan.Kill)
+			cfg.Kill = func(nodes ...string) func() { return b.nemesis.Kill(ctx, fault, nodes...) }
+			cfg.Lag = b.nemesis.Lag
 		}
 		if b.Test.Caller.IsLesson {
 			cfg.Pause = b.Test.Faults.Delay.Mean

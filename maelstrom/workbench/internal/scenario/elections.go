@@ -189,6 +189,7 @@ var restartAfterVote = Scenario{
 		s.Drop(VoteReply)
 		var voters []string
 		voteAndDie := func(voter string) {
+			s.Lag(voter)
 			requests.Release(From(first), To(voter))
 			s.awaitVotes([]string{voter}, term)
 			s.Kill(voter)

@@ -35,7 +35,8 @@ func (c *fakeCluster) Deliver(p *network.Packet) { c.events = append(c.events, "
 
 func (c *fakeCluster) Discard(p *network.Packet) { c.events = append(c.events, "discard "+p.Kind) }
 
-func (c *fakeCluster) kill(id string) func() {
+func (c *fakeCluster) kill(nodes ...string) func() {
+	id := strings.Join(nodes, " ")
 	c.events = append(c.events, "kill "+id)
 	return func() { c.events = append(c.events, "restart "+id) }
 }

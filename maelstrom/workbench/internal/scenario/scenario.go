@@ -50,6 +50,7 @@ var all = []Scenario{
 	staleRead,
 	earlyRead,
 	restartAfterConflict,
+	restartLeader,
 	restartAll,
 }
 

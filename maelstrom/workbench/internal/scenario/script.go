@@ -40,7 +40,7 @@ type Script struct {
 
 	calls      sync.WaitGroup
 	key, value int               // of the latest client operation
-	restarts   map[string]func() // of the nodes that are down
+	restarts   map[string]func() // of the nodes that are down, by the first node of each kill
 	// needsHeadStart reports that a voter has not voted for a candidate of the very next term.
 	needsHeadStart bool
 
@@ -213,23 +213,42 @@ func (s *Script) finder(found **Message, matches []Match) func() bool {
 	}
 }
 
-// Kill kills a node. The scenario must have Kills set.
-func (s *Script) Kill(id string) {
-	s.setStopped(id, true)
-	s.restarts[id] = s.cfg.Kill(id)
-	s.killed(id)
+// Lag slows down the syncs of some nodes until the next kill. If that is a power cut, it then
+// precedes the sync of a node that sends a message first.
+func (s *Script) Lag(nodes ...string) {
+	if s.cfg.Lag != nil {
+		s.cfg.Lag(nodes...)
+	}
 }
 
-// Restart restarts a killed node, and returns when it has answered init.
-func (s *Script) Restart(id string) {
-	s.restarts[id]()
-	delete(s.restarts, id)
-	s.setStopped(id, false)
+// Kill kills nodes at once. The scenario must have Kills set.
+func (s *Script) Kill(nodes ...string) {
+	for _, id := range nodes {
+		s.setStopped(id, true)
+	}
+	restart := s.cfg.Kill(nodes...)
+	s.Lag()
+	for _, id := range nodes {
+		s.killed(id)
+	}
+	s.restarts[nodes[0]] = func() {
+		restart()
+		for _, id := range nodes {
+			s.setStopped(id, false)
+		}
+	}
+}
+
+// Restart restarts the nodes of one call of Kill, and returns when they have answered init.
+func (s *Script) Restart(nodes ...string) {
+	s.restarts[nodes[0]]()
+	delete(s.restarts, nodes[0])
 }
 
 // Heal removes all rules, drops the messages that are still held, and restarts the killed nodes.
 func (s *Script) Heal() {
 	s.clear()
+	s.Lag()
 	for _, id := range slices.Sorted(maps.Keys(s.restarts)) {
 		s.Restart(id)
 	}

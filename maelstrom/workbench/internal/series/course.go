@@ -12,7 +12,9 @@ import (
 	"maelraft/maelstrom/internal/base/printable"
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/faults"
+	"maelraft/maelstrom/workbench/figures"
 	"maelraft/maelstrom/workbench/internal/course"
+	"maelraft/maelstrom/workbench/internal/disk"
 	"maelraft/maelstrom/workbench/internal/options"
 	"maelraft/maelstrom/workbench/internal/resultfile"
 	"maelraft/maelstrom/workbench/internal/store"
@@ -76,10 +78,30 @@ func stageOptions(s course.Stage, o options.Request, keep []string) (all []optio
 
 // stageFaults returns the --nemesis of a stage's test under faults.
 func stageFaults(s course.Stage) string {
-	if s.Durable {
+	switch {
+	case cutsPower(s):
+		return courseFaults + "," + faults.PowerCut
+	case s.Durable:
 		return courseFaults + "," + faults.Kill
 	}
 	return courseFaults
+}
+
+// canCutPower returns why this system has no power cuts, or nil. A test replaces it.
+var canCutPower = disk.CanWatch
+
+// cutsPower reports whether the kills in a stage's tests are power cuts.
+func cutsPower(s course.Stage) bool { return s.Durable && canCutPower() == nil }
+
+// noteUncut says what a passed stage has not checked, if its tests have had only kills.
+func (g *Stage) noteUncut(s course.Stage) {
+	if !g.Passed || !s.Durable || s.Snapshots || cutsPower(s) {
+		return
+	}
+	text := fmt.Sprintf("Not checked: that the nodes sync their files before they send a "+
+		"message, because %s is not available: %v.", faults.PowerCut, canCutPower())
+	g.Unchecked = append(g.Unchecked, figures.Unchecked{Name: faults.PowerCut, Text: text})
+	g.Answer.Notes = append(g.Answer.Notes, text)
 }
 
 // stageTests returns the tests of a stage, with the user's options.
@@ -89,6 +111,7 @@ func (x challengeRunner) stageTests(s course.Stage) []options.Request {
 		line := fmt.Sprintf("task     test %d of %d of --challenge %s: %s", i+1, len(all), s.Name, s.About)
 		all[i].Added = x.opts.OfChallenge(s.Name, x.given, defaults[i].Flags)
 		all[i].Added.Purpose, all[i].Added.Postponed = []string{line}, s.Postponed()
+		all[i].Added.CutsPower = cutsPower(s) && s.Tests()[i] == course.Scenarios
 		all[i].Added.Narrate = func(page report.Story) report.Story {
 			return showGrade(s, s.Tests()[i], page)
 		}
@@ -148,6 +171,7 @@ func (x challengeRunner) runCourse(
 		found := extra.check(ctx, s, courseOptions(s, x.opts, x.given), &g)
 		g.addHints(s, results)
 		g.Answer = x.stageAnswer(g, results)
+		g.noteUncut(s)
 		if ctx.Err() != nil {
 			// The test is stored, but not graded.
 			return all, x.stop(ctx, out, name, g.Answer.Report)

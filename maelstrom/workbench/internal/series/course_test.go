@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"path/filepath"
 	"slices"
@@ -12,6 +13,7 @@ import (
 
 	"maelraft/internal/short"
 	"maelraft/maelstrom/workbench/internal/course"
+	"maelraft/maelstrom/workbench/internal/disk"
 	"maelraft/maelstrom/workbench/internal/options"
 	"maelraft/maelstrom/workbench/internal/raftcheck"
 	"maelraft/maelstrom/workbench/internal/store"
@@ -53,16 +55,44 @@ func TestStageOptions(t *testing.T) {
 	}
 }
 
+// pretendPowerCuts makes the course find that power cuts are available, or why they are not.
+func pretendPowerCuts(t *testing.T, why error) {
+	canCutPower = func() error { return why }
+	t.Cleanup(func() { canCutPower = disk.CanWatch })
+}
+
+func TestPassSaysThatItHadNoPowerCuts(t *testing.T) {
+	for _, why := range []error{nil, errors.New("it needs Linux")} {
+		pretendPowerCuts(t, why)
+		for _, s := range course.All {
+			g := Stage{Passed: true}
+			g.noteUncut(s)
+			said := strings.Contains(fmt.Sprint(g.Answer.Notes), "it needs Linux")
+			want := why != nil && s.Name == "raft-persistence"
+			if said != want || (len(g.Unchecked) > 0) != want {
+				t.Errorf("%s, %v: got %+v", s.Name, why, g)
+			}
+		}
+	}
+}
+
 func TestStagesUnderFaults(t *testing.T) {
+	pretendPowerCuts(t, nil)
+	checkFaultsOfStages(t, "power-cut;partition,loss,reorder,power-cut")
+	pretendPowerCuts(t, errors.New("no"))
+	checkFaultsOfStages(t, "partition,loss,reorder,kill")
+}
+
+func checkFaultsOfStages(t *testing.T, ofPersistence string) {
 	want := map[string]string{
-		"raft-safety": "partition,loss,reorder", "raft-persistence": "partition,loss,reorder,kill",
+		"raft-safety": "partition,loss,reorder", "raft-persistence": ofPersistence,
 	}
 	for _, s := range course.Stages {
 		got := ""
 		for _, o := range (challengeRunner{opts: plain()}).stageTests(s) {
 			test := o.Preview()
-			got += strings.Join(test.Faults.Names(), ",")
-			if test.Rules.SafetyOnly != (len(test.Faults.Names()) > 0) || o.FinalReads {
+			got = strings.Trim(got+";"+strings.Join(test.Faults.Names(), ","), ";")
+			if test.Rules.SafetyOnly != (len(test.Faults.Drawn) > 0) || o.FinalReads {
 				t.Errorf("%s demands the wrong service: %+v", s.Name, o)
 			}
 		}
@@ -98,6 +128,7 @@ func pythonRaft(t *testing.T, edits ...string) string {
 // The stages grade variants of a Raft that is not ours, in real processes. Make course does this
 // for all of its bugs.
 func TestCourseOnPythonRaft(t *testing.T) {
+	const tooEarly = "the message left too early"
 	for _, c := range []struct {
 		name, stage string
 		edit        []string // an old and a new text of the program; without them, name is a --bug
@@ -106,6 +137,27 @@ func TestCourseOnPythonRaft(t *testing.T) {
 		{"heartbeat-clears-vote", "raft-election", nil, "rule one-vote-per-term: broken"},
 		{"old-acknowledgement-counts", "raft-safety", nil, ": broken"},
 		{"deleted-entries-return", "raft-persistence", nil, ": broken"},
+		{"never syncs", "raft-persistence", []string{"os.fsync(descriptor)", "pass"}, tooEarly},
+		{
+			"stores its vote after the reply", "raft-persistence",
+			[]string{
+				`self.vote_for(body["candidate_id"])`, "pass",
+				`"vote_granted": granted,
+        })`, `"vote_granted": granted,
+        })
+        if granted:
+            self.vote_for(body["candidate_id"])`,
+			},
+			"sent its vote to",
+		},
+		{
+			"does not store its own entries", "raft-persistence",
+			[]string{
+				"self.store.replace_after(self.store.last_index(), [entry])",
+				"self.store.log.append(entry)",
+			},
+			"A leader must store its own entries too",
+		},
 		{"read-before-commit", "raft-reads", nil, "not linearizable"},
 		{
 			"followers refuse", "raft-replication", // without a search, which has its own tests
@@ -120,6 +172,9 @@ func TestCourseOnPythonRaft(t *testing.T) {
 		{"unknown field", "raft-election", []string{`"success"`, `"x"`}, "lacks success"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
+			if err := disk.CanWatch(); err != nil && c.stage == "raft-persistence" && c.edit != nil {
+				t.Skip(err)
+			}
 			o := plain()
 			o.Seed, o.Store, o.Bin = 1, t.TempDir(), pythonRaft(t, c.edit...)
 			if c.edit == nil {

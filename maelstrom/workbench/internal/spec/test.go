@@ -75,6 +75,7 @@ type Faults struct {
 	First       faults.Window // for the first fault of each kind
 	KillsAll    bool          // drawn kills end with one of all nodes; see faults.Nemesis.LastKill
 	Plan        Plan
+	InScenarios string // the fault that replaces the kills of the scenarios, or ""
 	Redeliver   bool
 	AimAtLeader bool            // a fault may aim at the leader
 	LastCut     *report.LastCut // the partition that a challenge ends with, or nil
@@ -83,10 +84,16 @@ type Faults struct {
 	AsMaelstrom bool
 }
 
-// Names returns the names of the faults, whether they are drawn or planned.
-func (f Faults) Names() []string { return slices.Concat(f.Drawn, f.Plan.Lines.Faults()) }
+// Names returns the names of the faults, whether they are drawn, planned or InScenarios.
+func (f Faults) Names() []string {
+	names := slices.Concat(f.Drawn, f.Plan.Lines.Faults())
+	if f.InScenarios != "" {
+		names = append(names, f.InScenarios)
+	}
+	return names
+}
 
-// Has reports whether a fault is drawn or planned.
+// Has reports whether a fault is among the Names.
 func (f Faults) Has(name string) bool { return slices.Contains(f.Names(), name) }
 
 // Plan is the content of the file of --nemesis-plan. Path is "" if a test has none.

@@ -1,0 +1,140 @@
+package disk
+
+import (
+	"errors"
+	"maps"
+	"slices"
+	"time"
+
+	"golang.org/x/sys/unix"
+)
+
+// This file follows a sync. It covers the contents that its files have when it begins. Those become
+// durable when it ends, which a slow disk delays, and a power cut prevents.
+
+// copied has the contents of a file at the beginning of a sync.
+type copied struct {
+	image
+	of     *file
+	number int // among the copies of that file
+}
+
+// sync enters a sync in the ledger, and waits for the disk. It returns false if the node has been
+// killed meanwhile.
+func (w *watcher) sync(call systemCall, r *report) bool {
+	w.record(call, r)
+	if delay, _ := w.disk.presentDelay(); delay > 0 {
+		w.disk.note(func(seen *Watched) { seen.Delayed++ })
+	}
+	if !w.waitForDisk(r.copies) {
+		return false
+	}
+	if w.disk.ledger != nil {
+		w.disk.ledger.endSync(r.copies)
+	}
+	return true
+}
+
+// waitForDisk waits while a sync is delayed or held. It returns false if the watcher stops first.
+func (w *watcher) waitForDisk(copies []copied) bool {
+	began := time.Now()
+	inspect := func() prospect { return w.disk.ledger.prospectOf(copies) }
+	for {
+		var expired <-chan time.Time
+		delay, changed := w.disk.presentDelay()
+		if left := delay - time.Since(began); left > 0 {
+			expired = time.After(left)
+		} else if !w.disk.holds(inspect) {
+			return true
+		}
+		select {
+		case <-expired:
+		case <-changed:
+		case <-w.stopped:
+			return false
+		}
+	}
+}
+
+// presentDelay returns the delay of a sync, and a channel that is closed when that or the aim
+// changes.
+func (d *Disk) presentDelay() (time.Duration, <-chan struct{}) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.delay, d.changed
+}
+
+// beginSync copies the files that a thread is about to sync.
+func (l *ledger) beginSync(t thread, files func() []fileID) (copies []copied) {
+	l.update(t, func() error {
+		for _, id := range files() {
+			f := l.files[id]
+			if f == nil {
+				continue
+			}
+			// The real disk can write while the bench copies.
+			_ = unix.SyncFileRange(int(f.Fd()), 0, 0, unix.SYNC_FILE_RANGE_WRITE)
+			c, err := l.copy(f)
+			if err != nil {
+				return err
+			}
+			copies = append(copies, c)
+		}
+		return nil
+	})
+	return copies
+}
+
+// endSync makes the copies of a sync durable, and all names.
+func (l *ledger) endSync(copies []copied) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, c := range copies {
+		l.commit(c)
+	}
+	l.dropNames()
+}
+
+// withInodes returns the files with some inodes. A layered file system may show other numbers for a
+// mapping than for its file, so it returns all files if none has one.
+func (l *ledger) withInodes(inodes []uint64) []fileID {
+	all := slices.Collect(maps.Keys(l.files))
+	isOther := func(id fileID) bool { return !slices.Contains(inodes, id.inode) }
+	if some := slices.DeleteFunc(slices.Clone(all), isOther); len(some) > 0 {
+		return some
+	}
+	return all
+}
+
+// copy returns the present contents of a file.
+func (l *ledger) copy(f *file) (copied, error) {
+	f.copies++
+	c := copied{image: f.durable, of: f, number: f.copies}
+	if !f.needsImage() {
+		return c, nil
+	}
+	try := func() (err error) {
+		c.image, err = f.durable.updated(f.File, MaxBytes-l.bytes+f.durable.bytes)
+		return err
+	}
+	if err := try(); !errors.Is(err, errTooLarge) {
+		return c, err
+	}
+	l.forgetDeleted()
+	if l.files[f.id] != f { // it was among the deleted files
+		return c, nil
+	}
+	err := try()
+	return c, err
+}
+
+// commit makes a copy durable, unless a later sync has ended first.
+func (l *ledger) commit(c copied) {
+	f := c.of
+	if l.files[f.id] != f || f.durableCopy >= c.number {
+		return
+	}
+	l.bytes += c.bytes - f.durable.bytes
+	f.durable, f.durableCopy = c.image, c.number
+	maps.DeleteFunc(f.truncations, func(copies int, _ int64) bool { return copies < c.number })
+}
