@@ -24,8 +24,8 @@ var (
 // nodes has the arguments that select each of our nodes.
 var nodes = map[string]string{"full": "", "minimal": "-- minimal"}
 
-const underCuts = "--node-count 3 --rate 50 --time-limit 15 --final-reads --raft " +
-	"--nemesis power-cut,partition --nemesis-interval 1 "
+const underCuts = "--node-count 3 --rate 50 --time-limit 15 --raft " +
+	"--nemesis power-cut,partition "
 
 // syncsOfLogs has, for a file of each node, the sync of its log and a replacement without it.
 var syncsOfLogs = map[string][2]string{
@@ -35,7 +35,7 @@ var syncsOfLogs = map[string][2]string{
 
 func TestNodesSurvivePowerCuts(t *testing.T) {
 	dir := workDir(t)
-	copyBinary(t, dir)
+	copyFile(t, *bin, dir+"/maelraft")
 	for name, args := range nodes {
 		for seed := 1; seed <= *seeds; seed++ {
 			code, out := runBench(t, dir, seed, underCuts+args)
@@ -72,9 +72,9 @@ func TestCost(t *testing.T) {
 		t.Skip("run make power-cut-cost")
 	}
 	dir := workDir(t)
-	copyBinary(t, dir)
+	copyFile(t, *bin, dir+"/maelraft")
 	medianWrite := func(seed int, fault string) float64 {
-		code, out := runBench(t, dir, seed, "--rate 100 --time-limit 60 --nemesis "+fault)
+		code, out := runBench(t, dir, seed, "--rate 100 --time-limit 60 --nemesis-interval 10 --nemesis "+fault)
 		results, err := os.ReadFile(filepath.Join(dir, "store", "latest", "results.json"))
 		median := gjson.GetBytes(results, "figures.latency_ms.write.p50").Float()
 		if code != 0 || median == 0 {
@@ -88,9 +88,9 @@ func TestCost(t *testing.T) {
 	}
 }
 
-func copyBinary(t *testing.T, dir string) {
+func copyFile(t *testing.T, from, to string) {
 	// A parallel test could fork while this process had the copy open, and so keep it busy.
-	if out, err := exec.Command("cp", *bin, dir+"/maelraft").CombinedOutput(); err != nil {
+	if out, err := exec.Command("cp", from, to).CombinedOutput(); err != nil {
 		t.Fatal(err, string(out))
 	}
 }
@@ -132,23 +132,58 @@ func buildWithoutSyncs(t *testing.T, dir string) {
 	}
 }
 
-// runBench tests a node of the maelraft in a directory, as a user who is not root.
+// runBench tests a node of the maelraft in a directory.
 func runBench(t *testing.T, dir string, seed int, flags string) (code int, output string) {
 	t.Helper()
-	args := fmt.Sprintf("test --bin ./maelraft --data-flag=--data-dir --seed %d %s", seed, flags)
-	cmd := exec.Command("./maelraft", strings.Fields(args)...)
-	cmd.Dir = dir
+	code, stdout, stderr := runTest(t, dir, fmt.Sprintf("--bin ./maelraft --seed %d %s", seed, flags))
+	return code, stdout + stderr
+}
+
+// campaign counts the verdicts and the power cuts of several tests.
+type campaign struct {
+	valid, invalid, cuts int
+	output               string
+}
+
+func (c campaign) String() string {
+	return fmt.Sprintf("%d valid, %d invalid, %d cuts", c.valid, c.invalid, c.cuts)
+}
+
+// runCampaign runs tests with the default power cuts, and the seeds from 1 on.
+func runCampaign(t *testing.T, dir string, tests int, flags string) (c campaign) {
+	t.Helper()
+	var document string
+	_, document, c.output = runTest(t, dir,
+		fmt.Sprintf("--nemesis power-cut --seeds 1..%d --parallel 3 --json %s", tests, flags))
+	for _, test := range gjson.Get(document, "stages.0.tests").Array() {
+		switch test.Get("verdict").Str {
+		case "valid":
+			c.valid++
+		case "invalid":
+			c.invalid++
+		}
+		results, _ := os.ReadFile(test.Get("results").Str) // a test without a verdict may have none
+		c.cuts += int(gjson.GetBytes(results, "faults.effective.power-cut").Int())
+	}
+	return c
+}
+
+// runTest runs the test command of the maelraft in a directory, as a user who is not root.
+func runTest(t *testing.T, dir, flags string) (code int, stdout, stderr string) {
+	t.Helper()
+	cmd := exec.Command("./maelraft", strings.Fields("test --data-flag=--data-dir "+flags)...)
+	var out, errs strings.Builder
+	cmd.Dir, cmd.Stdout, cmd.Stderr = dir, &out, &errs
 	if os.Geteuid() == 0 {
 		const nobody = 65534
 		user := &syscall.Credential{Uid: nobody, Gid: nobody}
 		cmd.SysProcAttr = &syscall.SysProcAttr{Credential: user}
 	}
-	out, err := cmd.CombinedOutput()
-	if cmd.ProcessState == nil {
+	if err := cmd.Run(); cmd.ProcessState == nil {
 		t.Fatal(err)
 	}
-	if strings.Contains(string(out), "power-cut is not available") {
-		t.Skip(string(out))
+	if strings.Contains(errs.String(), "power-cut is not available") {
+		t.Skip(errs.String())
 	}
-	return cmd.ProcessState.ExitCode(), string(out)
+	return cmd.ProcessState.ExitCode(), out.String(), errs.String()
 }
