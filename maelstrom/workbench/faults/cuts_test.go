@@ -23,9 +23,11 @@ func TestPlannedCutIsAimedAheadAndComesOnTime(t *testing.T) {
 		"1s 2s power-cut n0 keep=torn": "500ms aim, 1s off, 2s none",
 		"0s 2s power-cut n0":           "0s off, 2s none",
 		// Neither a paused nor a starting node may wait for a sync.
-		"1s 2s power-cut n0\n0.9s 3s pause n0":   "850ms aim, 900ms none, 1s off, 2s none",
-		"1s 2s power-cut n0\n0.5s 0.8s kill n0":  "900ms aim, 1s off, 2s none",
-		"1s 2s power-cut all\n0.5s 1s kill n1":   "850ms aim, 1s none, 1.1s off, 2s none",
+		"1s 2s power-cut n0\n0.9s 3s pause n0":         "850ms aim, 900ms none, 1s off, 2s none",
+		"1s 2s power-cut n0 sync=3\n0.5s 0.8s kill n0": "900ms aim, 1s off, 2s none",
+		"1s 2s power-cut all\n0.5s 0.9995s kill n1":    "940ms aim, 1s none, 1.1s off, 2s none",
+		// An earlier line shortens the search.
+		"1s 2s power-cut n0\n0.5s 0.7s kill n0":  "900ms aim, 1s off, 2s none",
 		"1s 2s power-cut follower\n0.9s 3s loss": "920ms aim, 1s off, 2s none",
 	} {
 		n := play(t, []string{"n0", "n1"}, plan)
@@ -106,6 +108,9 @@ func TestPacedCutsAreFrequentAndTheirPlanRepeatsThem(t *testing.T) {
 		if first := phases[1]; first.Held != 30*time.Millisecond {
 			t.Errorf("seed %d: the first sync was held for %v", seed, first.Held)
 		}
+		if len(nodes) == 1 && !strings.HasSuffix(lines[0], "keep=nothing sync=7") {
+			t.Errorf("seed %d: the first line is %s", seed, lines[0])
+		}
 		plan, err := faultplan.Parse(strings.Join(lines, "\n"))
 		if err != nil {
 			t.Fatal(err)
@@ -153,5 +158,15 @@ func TestLagSlowsDownExactlyItsNodes(t *testing.T) {
 	got := strings.Join(n.Target.(*fakeCluster).deeds, ", ")
 	if got != "delay n1 by 30ms, delay n1 by 0s" || len(n.Record()) > 1 {
 		t.Errorf("got %s", got)
+	}
+}
+
+func TestPacedCutsBecomeRarer(t *testing.T) {
+	d, cuts := newSchedule(PowerCut, nil, 0, 1), 0
+	for served := 0; served < 1_000_000; cuts++ {
+		served += d.requestsAfter(cuts)
+	}
+	if cuts < 1000 || cuts > 2000 {
+		t.Errorf("a million requests have %d cuts", cuts)
 	}
 }

@@ -40,10 +40,13 @@ func (n *Nemesis) aim(e *episode, due time.Duration) <-chan struct{} {
 	hit := make(chan struct{})
 	e.aim = e.cut.aim()
 	e.aim.Due = n.Recorder.Begun().Add(due)
-	e.aim.Hit = sync.OnceFunc(func() {
-		e.heldAt = n.Recorder.Now()
-		close(hit)
-	})
+	var first sync.Once
+	e.aim.Hit = func(number int) {
+		first.Do(func() {
+			e.heldAt, e.heldSync = n.Recorder.Now(), number
+			close(hit)
+		})
+	}
 	e.hit = hit
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -67,10 +70,14 @@ func (n *Nemesis) dropAim(e *episode) {
 	}
 }
 
-// heldFor returns for how long a sync has been held for a power cut.
-func (n *Nemesis) heldFor(e *episode) time.Duration {
-	if !isClosed(e.hit) {
+// noteHold returns for how long a sync has been held for a power cut that starts now. For a stored
+// plan, it notes which sync that is, unless several nodes each have their own. The caller holds mu.
+func (n *Nemesis) noteHold(e *episode) time.Duration {
+	if !isClosed(e.hit) || !slices.Contains(n.aimed, e) {
 		return 0
+	}
+	if len(e.Killed) == 1 {
+		e.cut.sync = e.heldSync
 	}
 	return n.Recorder.Now() - e.heldAt
 }

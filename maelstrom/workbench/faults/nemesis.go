@@ -351,7 +351,7 @@ func (n *Nemesis) change(event string, e *episode, hit []string, leader string) 
 	isFirst := !e.recorded
 	if !p.Ends {
 		p.Begun, p.uncounted = e, e.recorded || e.isEmpty()
-		p.Held = n.heldFor(e)
+		p.Held = n.noteHold(e)
 		e.recorded = true
 	}
 	var kinds []string

@@ -80,7 +80,7 @@ func (s *fakeCluster) sync() (ends bool) {
 	ends = true
 	for id, isRunning := range s.running {
 		if aim := s.aim[id]; aim != nil && aim.Hit != nil {
-			aim.Hit()
+			aim.Hit(7)
 		}
 		ends = ends && isRunning && s.aim[id] == nil
 	}

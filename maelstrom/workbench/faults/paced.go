@@ -14,8 +14,11 @@ import (
 // requests.
 
 const (
-	// leastServed and mostServed bound the number of served requests between two cuts.
+	// leastServed and mostServed bound the number of served requests between two cuts. They are
+	// added again after each cutsPerRound cuts, so that a long test also reaches what a process does
+	// only after many writes, such as a compaction.
 	leastServed, mostServed = 8, 15
+	cutsPerRound            = 16
 	// meanDowntime is how long the nodes of a cut stay down.
 	meanDowntime = 25 * time.Millisecond
 	// tearWait is how long a cut waits for a write that it can tear. At the default rate, a log with
@@ -30,13 +33,13 @@ func (n *Nemesis) runPaced(ctx context.Context, d *schedule) {
 		return
 	}
 	margin := Margin(n.Limit)
-	n.awaitServed(ctx, d, margin)
-	for ctx.Err() == nil {
+	n.awaitServed(ctx, d.requestsAfter(0), margin)
+	for cuts := 1; ctx.Err() == nil; cuts++ {
 		at, ok := n.cutBriefly(ctx, d)
 		if !ok {
 			return
 		}
-		n.awaitServed(ctx, d, n.Limit)
+		n.awaitServed(ctx, d.requestsAfter(cuts), n.Limit)
 		// The load should also show that the nodes have recovered from the last cut.
 		recovery := n.Recorder.Now() - at
 		if n.Recorder.Now()+min(2*recovery, margin) >= n.Limit {
@@ -45,9 +48,14 @@ func (n *Nemesis) runPaced(ctx context.Context, d *schedule) {
 	}
 }
 
+// requestsAfter draws how many served requests follow a number of cuts.
+func (d *schedule) requestsAfter(cuts int) int {
+	return (1 + cuts/cutsPerRound) * (leastServed + d.draws.IntN(mostServed-leastServed+1))
+}
+
 // awaitServed waits until the nodes have served some more requests, but not beyond a time.
-func (n *Nemesis) awaitServed(ctx context.Context, d *schedule, until time.Duration) {
-	enough := n.Recorder.Served() + leastServed + d.draws.IntN(mostServed-leastServed+1)
+func (n *Nemesis) awaitServed(ctx context.Context, requests int, until time.Duration) {
+	enough := n.Recorder.Served() + requests
 	for n.Recorder.Served() < enough && n.Recorder.Now() < until {
 		if !clock.Sleep(ctx, readyPoll) {
 			return

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"maelraft/maelstrom/workbench/internal/disk"
 	"maelraft/maelstrom/workbench/internal/faultplan"
 )
 
@@ -12,29 +13,45 @@ import (
 // sync when the cut is due, so that it can come on time.
 
 // aimAhead draws the power cuts among the starts of a plan, which are in order, and moves them.
-func (n *Nemesis) aimAhead(starts agenda, seed uint64) {
-	var times []time.Duration // at which a line starts or ends
+func aimAhead(starts agenda, nodes []string, seed uint64) {
+	var changes, restarts []time.Duration
 	for _, s := range starts {
-		times = append(times, s.line.From, s.line.Until)
+		changes = append(changes, s.line.From, s.line.Until)
+		if faultplan.Kills(s.line.Fault) {
+			restarts = append(restarts, s.line.Until)
+		}
 	}
-	slices.Sort(times)
+	slices.Sort(changes)
+	slices.Sort(restarts)
 	cuts := newDealer(seed)
 	for i := range starts {
-		s := &starts[i]
+		s, due := &starts[i], starts[i].line.From
 		if s.line.Fault != PowerCut {
 			continue
 		}
 		s.cut = cuts.next()
 		s.cut.keeps = cmp.Or(s.line.Keeps, s.cut.keeps)
-		s.at = max(s.at-s.cut.aim().Lead(), 0)
-		// The line chooses its nodes in this step, and an earlier line may change the leader.
-		earlier, _ := slices.BinarySearch(times, s.line.From)
-		if earlier > 0 && s.line.HasRoles(n.Nodes) {
-			s.at = max(s.at, min(times[earlier-1]+questionAhead, s.line.From))
+		s.cut.sync = s.line.Sync
+		lead := min(s.cut.aim().Lead(), due)
+		if s.line.Sync == 0 { // between frequent cuts, the nodes should mostly serve
+			lead = min(lead, max(sinceLast(restarts, due)/3, 2*disk.Linger))
 		}
+		if s.line.HasRoles(nodes) { // it chooses its nodes now, and a line may change the leader
+			lead = min(lead, max(sinceLast(changes, due)-questionAhead, 0))
+		}
+		s.at = due - lead
 		s.aimAt = s.at
 	}
 	slices.SortFunc(starts, compareStarts)
+}
+
+// sinceLast returns the time from the last earlier one of some sorted times, or else faultplan.End.
+func sinceLast(times []time.Duration, at time.Duration) time.Duration {
+	earlier, _ := slices.BinarySearch(times, at)
+	if earlier == 0 {
+		return faultplan.End
+	}
+	return at - times[earlier-1]
 }
 
 // compareStarts orders starts by their times, and then as their lines.
@@ -50,6 +67,6 @@ func (n *Nemesis) plannedStarts(plan faultplan.Plan, seed uint64) (starts agenda
 		}
 	}
 	slices.SortFunc(starts, compareStarts)
-	n.aimAhead(starts, seed)
+	aimAhead(starts, n.Nodes, seed)
 	return starts
 }

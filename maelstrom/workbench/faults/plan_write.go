@@ -47,7 +47,7 @@ func (f *drawnFault) text(nodes []string, precision time.Duration) string {
 	if f.from == faultplan.End {
 		return faultplan.KillOfAll(f.Fault).String()
 	}
-	l := faultplan.Line{From: f.from.Truncate(precision), Until: f.until, Keeps: f.cut.keeps}
+	l := faultplan.Line{From: f.from.Truncate(precision), Until: f.until, Keeps: f.cut.keeps, Sync: f.cut.sync}
 	if f.until != faultplan.End {
 		l.Until = f.until.Truncate(precision)
 	}

@@ -44,10 +44,11 @@ type episode struct {
 	id       int            // see Active.ID; 0 until that start
 
 	// These are for a power cut.
-	cut    cut
-	aim    *disk.Aim     // nil until it is aimed
-	hit    chan struct{} // closed when a node holds a sync for it
-	heldAt time.Duration // when that was
+	cut      cut
+	aim      *disk.Aim     // nil until it is aimed
+	hit      chan struct{} // closed when a node holds a sync for it
+	heldAt   time.Duration // when that was
+	heldSync int           // the number of that sync
 }
 
 // isEmpty reports whether the fault affects nothing. Like Maelstrom's, the partition

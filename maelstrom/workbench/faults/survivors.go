@@ -17,6 +17,7 @@ type cut struct {
 	// files have unsynced writes then.
 	takesNextSync bool
 	passes        int    // see disk.Aim
+	sync          int    // see disk.Aim
 	seed          uint64 // for the place of a tear
 }
 
@@ -25,9 +26,9 @@ var fullCut = cut{keeps: faultplan.KeepNothing}
 
 func (c cut) aim() *disk.Aim {
 	if c.takesNextSync {
-		return &disk.Aim{}
+		return &disk.Aim{Sync: c.sync}
 	}
-	return &disk.Aim{Passes: c.passes, Tears: c.keeps == faultplan.KeepTorn}
+	return &disk.Aim{Sync: c.sync, Passes: c.passes, Tears: c.keeps == faultplan.KeepTorn}
 }
 
 // deck has nine cuts. It is shuffled, so that a short test meets each kind.

@@ -58,8 +58,11 @@ func (l Losses) Describe(subject, pronoun string) string {
 // if nothing else was lost.
 func (l Losses) list() string {
 	var parts []string
-	if len(l.Renames) > 0 {
-		parts = append(parts, "the rename to "+listFiles(l.Renames))
+	switch count := len(l.Renames); {
+	case count == 1:
+		parts = append(parts, "the rename to "+printable.Line(l.Renames[0]))
+	case count > 1:
+		parts = append(parts, printable.Sprintf("renames to %d names such as %s", count, l.Renames[0]))
 	}
 	parts = append(parts, l.describeBytes()...)
 	if len(parts) == 0 {

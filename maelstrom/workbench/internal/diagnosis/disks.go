@@ -69,8 +69,9 @@ func (c cut) remedy() string {
 
 func (c cut) explainLostData() string {
 	return c.describe() + " If that held this data, " + c.remedy() + ", and only then reply or " +
-		"send a message that depends on it. If not, check that you store the data, and load it at " +
-		"the start."
+		"send a message that depends on it. If not, check that the node never overwrites, " +
+		"truncates or deletes its only synced copy, and that it loads all data at the start, even " +
+		"after a torn record."
 }
 
 func (c cut) explainEarlyMessage() string {

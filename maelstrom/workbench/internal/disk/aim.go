@@ -7,13 +7,16 @@ import "time"
 // the cut, as a real disk may.
 
 const (
-	// Linger is the least time for which a sync is held. A reply that does not wait for its sync
-	// gets out meanwhile.
+	// Linger is how long before a cut the disk holds any sync. A reply that does not wait for its
+	// sync gets out meanwhile.
 	Linger = 30 * time.Millisecond
 	// syncLead is how long before a cut the disk looks for a sync to hold. tearLead is the same for
 	// a cut that tears a file, because few short writes span two sectors.
 	syncLead = 150 * time.Millisecond
 	tearLead = 500 * time.Millisecond
+	// slowPass is how much longer the sync before the held one takes. Requests arrive meanwhile,
+	// which a faulty group commit acknowledges although that sync does not cover them.
+	slowPass = 50 * time.Millisecond
 )
 
 // Aim selects the first sync that a disk holds before a power cut. The disk then holds all later
@@ -25,8 +28,11 @@ type Aim struct {
 	Passes int
 	// Tears prefers a sync whose write can be torn.
 	Tears bool
-	// Hit, if not nil, is called when the disk begins to hold. It must not block.
-	Hit func()
+	// Sync, if not 0, selects the sync with that number instead, or else the first later one. The
+	// syncs count from 1 at each start of the node.
+	Sync int
+	// Hit, if not nil, gets the number of the first sync that is held. It must not block.
+	Hit func(sync int)
 }
 
 // Lead returns how long before the cut an aim should be set.
@@ -67,34 +73,73 @@ func (d *Disk) SetAim(a *Aim) {
 	}
 }
 
-// holds reports whether a sync must not end now.
-func (d *Disk) holds(inspect func() prospect) bool {
+// waitingSync is a sync that has begun.
+type waitingSync struct {
+	number  int
+	inspect func() prospect
+	// passedBy is the aim that lets it end, but not before slowUntil.
+	passedBy  *Aim
+	slowUntil time.Time
+}
+
+// newSync numbers a sync.
+func (d *Disk) newSync(inspect func() prospect) *waitingSync {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.syncs++
+	return &waitingSync{number: d.syncs, inspect: inspect}
+}
+
+// holds reports whether a sync must not end before the aim changes.
+func (d *Disk) holds(s *waitingSync) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	a := &d.aiming
-	if a.Aim == nil || a.isHolding {
-		return a.isHolding
+	switch {
+	case a.Aim == nil, a.Aim == s.passedBy:
+		return false
+	case a.isHolding:
+		return true
+	case !a.selects(s):
+		s.passedBy = a.Aim
+		if a.isLastPass(s) {
+			s.slowUntil = time.Now().Add(slowPass)
+		}
+		return false
 	}
-	a.isHolding = a.selects(inspect)
-	if a.isHolding && a.Hit != nil {
-		a.Hit()
+	a.isHolding = true
+	if a.Hit != nil {
+		a.Hit(s.number)
 	}
-	return a.isHolding
+	return true
 }
 
 // selects reports whether a sync is the first to hold. It demands less as the cut gets closer.
-func (a *aiming) selects(inspect func() prospect) bool {
+func (a *aiming) selects(s *waitingSync) bool {
 	left := time.Until(a.Due)
 	switch {
+	case a.Sync > 0:
+		return s.number >= a.Sync
 	case left <= Linger:
 		return true
 	case a.passed < a.Passes:
 		a.passed++
 		return false
 	case a.Tears && left > syncLead:
-		return a.selectsToTear(inspect())
+		return a.selectsToTear(s.inspect())
 	}
 	return true
+}
+
+// isLastPass reports whether the aim will select the sync after one that it has passed.
+func (a *aiming) isLastPass(s *waitingSync) bool {
+	switch {
+	case a.Tears || a.Passes == 0:
+		return false
+	case a.Sync > 0:
+		return s.number == a.Sync-1
+	}
+	return a.passed == a.Passes
 }
 
 func (a *aiming) selectsToTear(p prospect) bool {

@@ -25,7 +25,7 @@ type recorder func(*ledger, *report) error
 const writable = unix.O_WRONLY | unix.O_RDWR | unix.O_CREAT
 
 // systemCalls has the calls that can make data durable, and those that open a file to write,
-// shorten it or give it another name. sync_file_range and O_DIRECT are not among them, because they
+// resize it or give it another name. sync_file_range and O_DIRECT are not among them, because they
 // leave data in the drive's cache.
 var systemCalls = map[string]systemCall{
 	"fsync":     {syncs: true, record: syncFile},
@@ -48,6 +48,7 @@ var systemCalls = map[string]systemCall{
 
 	"truncate":  {record: truncate},
 	"ftruncate": {record: ftruncate},
+	"fallocate": {record: fallocate},
 
 	"rename":    {record: rename},
 	"renameat":  {record: rename},
@@ -117,10 +118,19 @@ func ftruncate(l *ledger, r *report) error {
 	return err
 }
 
+func fallocate(l *ledger, r *report) error {
+	id, err := r.thread.file(r.args[0])
+	mode, end := r.args[1], int64(r.args[2]+r.args[3])
+	if mode&unix.FALLOC_FL_KEEP_SIZE == 0 {
+		l.change(r.thread, id, func(f *file) { f.reserved = max(f.reserved, end) })
+	}
+	return err
+}
+
 // setSize enters a call whose second argument is the new size of a file.
 func setSize(l *ledger, r *report, id fileID) {
 	if size := int64(r.args[1]); size >= 0 {
-		l.change(r.thread, id, func(f *file) { f.noteTruncation(size) })
+		l.change(r.thread, id, func(f *file) { f.noteSize(size) })
 	}
 }
 

@@ -22,6 +22,11 @@ type version struct{ size, modified int64 }
 
 func versionOf(info fs.FileInfo) version { return version{info.Size(), info.ModTime().UnixNano()} }
 
+// isUntouched reports whether a file is as it was when the ledger began.
+func (l *ledger) isUntouched(info fs.FileInfo) bool {
+	return l.untouched[idOf(info)] == versionOf(info)
+}
+
 // paths lists all that is below a directory. It follows no symbolic link, and skips what it may not
 // list.
 func paths(dir string) (all []string) {
@@ -110,7 +115,7 @@ func (l *ledger) survey() (resets []reset, found Outcome, err error) {
 	remaining := int64(MaxBytes)
 	l.eachFile(func(name string, info fs.FileInfo) {
 		f := l.files[idOf(info)]
-		isUnchanged := l.untouched[idOf(info)] == versionOf(info)
+		isUnchanged := l.isUntouched(info)
 		if err != nil || (f == nil && (isUnchanged || info.Size() == 0)) {
 			return
 		}
@@ -127,7 +132,7 @@ func (l *ledger) survey() (resets []reset, found Outcome, err error) {
 			return
 		}
 		remaining -= present.bytes
-		lost := difference(&present, &f.durable).count
+		lost := difference(&present, &f.durable, 0).count
 		if lost > 0 || present.size != f.durable.size {
 			resets = append(resets, reset{
 				file: f, Loss: Loss{File: name, Bytes: lost}, state: f.durable.whole(),
@@ -160,9 +165,10 @@ func (f *file) hasWriter() bool {
 	return errors.Is(err, unix.EAGAIN)
 }
 
+const ownerWrites = 0o200
+
 // restore writes into the file itself, so that it keeps its links.
 func (r reset) restore() (err error) {
-	const ownerWrites = 0o200
 	if r.mode&ownerWrites == 0 {
 		if err := r.Chmod(r.mode | ownerWrites); err != nil {
 			return err

@@ -34,6 +34,7 @@ type Disk struct {
 	mu      sync.Mutex
 	delay   time.Duration
 	aiming  aiming
+	syncs   int           // since the node's last start
 	changed chan struct{} // closed and replaced by wakeSyncs
 	watched Watched
 }
@@ -107,8 +108,8 @@ func New(dir string, canCut bool) (*Disk, error) {
 }
 
 // CutPower takes back what was not synced, except for some survivors. draws selects a file to tear,
-// and where. The node must have exited. After an error, such as for a directory beyond the limits,
-// the files are still in a state that a power cut can leave.
+// and where. The node must have exited. A directory beyond the limits loses nothing. After any other
+// error, it may be in a state that no power cut leaves.
 func (d *Disk) CutPower(keeps faultplan.Survivors, draws *rand.Rand) (Outcome, error) {
 	return d.ledger.cut(keeps, draws)
 }

@@ -409,7 +409,7 @@ func TestHeldSyncEndsOnlyWithItsAim(t *testing.T) {
 			t.Fatal(err)
 		}
 		awaitDelayed(d, 1)
-		d.SetAim(&Aim{Hit: func() { close(hit) }})
+		d.SetAim(&Aim{Hit: func(int) { close(hit) }})
 		d.Slow(0)
 		<-hit
 		if ending == "cut" {
@@ -448,4 +448,12 @@ func TestSlowSyncOmitsLaterWrites(t *testing.T) {
 	_ = node.Wait()
 	stop()
 	wantLog(t, d, strings.Repeat("a", syncs), "")
+}
+
+func TestOldFileThatTakesTheNameOfADeletedOneLosesNothing(t *testing.T) {
+	d := newDisk(t)
+	runScript(t, d, "printf a | dd of=old conv=fsync")
+	mustCut(t, d)
+	runScript(t, d, ": >log; rm log; mv old log; sync .")
+	wantLog(t, d, "a", "")
 }

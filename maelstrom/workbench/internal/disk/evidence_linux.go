@@ -78,7 +78,7 @@ func (l *ledger) isDurable(f *file) bool {
 	if err != nil {
 		return false
 	}
-	return present.size == f.durable.size && difference(&present, &f.durable).count == 0
+	return present.size == f.durable.size && difference(&present, &f.durable, 0).count == 0
 }
 
 // noteOutside remembers a path that the node opens for writing, if that is outside the directory.

@@ -94,6 +94,20 @@ func nextData(f *os.File, from, size int64) int64 {
 	return at
 }
 
+// prefix returns the image of a file that is truncated to a size.
+func (m image) prefix(size int64) image {
+	if size >= m.size {
+		return m
+	}
+	short := image{size: size, blocks: map[int64][]byte{}}
+	for at, block := range m.blocks {
+		if at < size {
+			short.blocks[at] = block[:min(int64(len(block)), size-at)]
+		}
+	}
+	return short
+}
+
 // dataEnd returns the offset after the last byte that is not zero.
 func (m image) dataEnd() (end int64) {
 	for at, block := range m.blocks {
@@ -132,13 +146,13 @@ func (m image) writeTo(f *os.File, s state) error {
 // span counts some bytes of a file, which lie from first to end.
 type span struct{ count, first, end int64 }
 
-// difference returns the bytes that differ between two images. An image continues with zeros, so
-// preallocated space does not count.
-func difference(one, other *image) span {
+// difference returns the bytes that differ between two images, from an offset on. An image
+// continues with zeros, so preallocated space does not count.
+func difference(one, other *image, from int64) span {
 	s := span{first: max(one.size, other.size)}
 	compare := func(at int64, a, b []byte) {
 		for i := range max(len(a), len(b)) {
-			if offset := at + int64(i); byteAt(a, i) != byteAt(b, i) {
+			if offset := at + int64(i); offset >= from && byteAt(a, i) != byteAt(b, i) {
 				s = span{s.count + 1, min(s.first, offset), max(s.end, offset+1)}
 			}
 		}

@@ -58,6 +58,7 @@ type file struct {
 	// truncations has the least size that the node has set after each number of copies, from
 	// durableCopy on.
 	truncations map[int]int64
+	reserved    int64 // the last size that the node has set, or has preallocated
 }
 
 func (f *file) noteOpening(o opening) {

@@ -135,7 +135,7 @@ func (e entry) recreate(path string) error {
 	mode := e.info.Mode()
 	switch {
 	case mode.IsDir():
-		return os.Mkdir(path, mode.Perm())
+		return errors.Join(os.Mkdir(path, 0o700), os.Chmod(path, mode|ownerWrites))
 	case mode&fs.ModeSymlink != 0:
 		target := make([]byte, unix.PathMax)
 		n, err := unix.Readlinkat(int(e.handle.Fd()), "", target)
@@ -159,11 +159,11 @@ func (e entry) copyTo(path string) error {
 	if err != nil {
 		return err
 	}
-	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, e.info.Mode().Perm())
+	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return err
 	}
-	return errors.Join(contents.writeTo(f, contents.whole()), f.Close())
+	return errors.Join(contents.writeTo(f, contents.whole()), f.Chmod(e.info.Mode()), f.Close())
 }
 
 func (e entry) contents() (image, error) {

@@ -55,7 +55,7 @@ func (l *ledger) open(t thread, o opening) {
 			l.commit(earlier)
 		}
 		if o.truncates() {
-			f.noteTruncation(0)
+			f.noteSize(0)
 		}
 		return nil
 	})
@@ -73,11 +73,14 @@ func (l *ledger) isCreation(o opening) bool {
 func (l *ledger) findCreated(caller thread) error {
 	for t, o := range l.creations {
 		isOver := t == caller || t.hasExited()
-		_, err := os.Lstat(o.path)
+		info, err := os.Lstat(o.path)
 		if err != nil && !isOver {
 			continue
 		}
 		delete(l.creations, t)
+		if err == nil && l.isUntouched(info) {
+			continue // the node has deleted the new file, and has given an old one its name
+		}
 		if _, _, err := l.add(o); err != nil {
 			return err
 		}

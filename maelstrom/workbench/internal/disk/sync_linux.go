@@ -38,14 +38,17 @@ func (w *watcher) sync(call systemCall, r *report) bool {
 // waitForDisk waits while a sync is delayed or held. It returns false if the watcher stops first.
 func (w *watcher) waitForDisk(copies []copied) bool {
 	began := time.Now()
-	inspect := func() prospect { return w.disk.ledger.prospectOf(copies) }
+	s := w.disk.newSync(func() prospect { return w.disk.ledger.prospectOf(copies) })
 	for {
-		var expired <-chan time.Time
 		delay, changed := w.disk.presentDelay()
-		if left := delay - time.Since(began); left > 0 {
+		left := delay - time.Since(began)
+		var expired <-chan time.Time // nil for a sync that is held
+		if left > 0 || !w.disk.holds(s) {
+			left = max(left, time.Until(s.slowUntil))
+			if left <= 0 {
+				return true
+			}
 			expired = time.After(left)
-		} else if !w.disk.holds(inspect) {
-			return true
 		}
 		select {
 		case <-expired:

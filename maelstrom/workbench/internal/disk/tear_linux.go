@@ -11,8 +11,9 @@ import (
 // sector is the unit that a disk writes completely or not at all.
 const sector = 512
 
-// noteTruncation records that the node is about to set the size of a file.
-func (f *file) noteTruncation(size int64) {
+// noteSize records that the node is about to set the size of a file.
+func (f *file) noteSize(size int64) {
+	f.reserved = size
 	if earlier, found := f.truncations[f.copies]; !found || size < earlier {
 		f.truncations[f.copies] = size
 	}
@@ -20,12 +21,15 @@ func (f *file) noteTruncation(size int64) {
 
 // change is how a file differs from its durable contents.
 type change struct {
+	// before is the durable contents after the truncations, and after is the contents now.
+	before, after *image
 	// first and end bound the offsets that the node has written.
 	first, end int64
 	// intact is the length of the durable contents that no truncation has removed.
 	intact      int64
 	isTruncated bool
-	size        int64
+	// reserved is the size that the file has without those writes, if it was preallocated.
+	reserved int64
 }
 
 // changeTo compares a file's durable contents with later ones.
@@ -34,16 +38,13 @@ func (f *file) changeTo(later *image) change {
 	for _, size := range f.truncations {
 		intact = min(intact, size)
 	}
-	differing := difference(later, &f.durable)
-	c := change{
-		first: differing.first, end: min(differing.end, later.size),
-		intact: intact, isTruncated: intact < f.durable.size, size: later.size,
+	truncated := f.durable.prefix(intact)
+	written := difference(later, &truncated, 0)
+	return change{
+		before: &truncated, after: later,
+		first: written.first, end: written.end, intact: intact,
+		isTruncated: intact < f.durable.size, reserved: min(f.reserved, later.size),
 	}
-	if c.isTruncated { // all that follows the truncation is new, even if it is the same
-		c.first = min(c.first, intact)
-		c.end = max(min(c.end, intact), later.dataEnd())
-	}
-	return c
 }
 
 // tears returns the first and the number of the boundaries at which the change leaves a state that
@@ -72,11 +73,7 @@ func (c change) tear(draws *rand.Rand) state {
 	} else {
 		at = c.first / sector * sector
 	}
-	s := state{presentUntil: at, durableUntil: c.intact, size: max(at, c.intact)}
-	if isPreallocated := c.size-c.end >= sector; isPreallocated {
-		s.size = c.size
-	}
-	return s
+	return state{presentUntil: at, durableUntil: c.intact, size: max(at, c.intact, c.reserved)}
 }
 
 // prospectOf returns the best prospect among the files of a sync.
@@ -111,7 +108,7 @@ func tearOne(all []reset, draws *rand.Rand) []reset {
 	}
 	r := written[draws.IntN(len(written))]
 	r.state = r.change.tear(draws)
-	r.Bytes = r.change.end - max(r.change.first, r.presentUntil)
+	r.Bytes = difference(r.change.after, r.change.before, r.presentUntil).count
 	r.IsTorn = r.change.canTear()
 	return []reset{r}
 }

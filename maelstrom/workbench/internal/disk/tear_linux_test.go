@@ -33,6 +33,8 @@ func writes(path, steps string) error {
 			err = f.Truncate(count)
 		} else if _, scanErr := fmt.Sscanf(step, "truncate%d", &count); scanErr == nil {
 			err = unix.Truncate(path, count)
+		} else if _, scanErr := fmt.Sscanf(step, "reserve%d", &count); scanErr == nil {
+			err = unix.Fallocate(int(f.Fd()), 0, 0, count)
 		} else if _, err = fmt.Sscanf(step, "%c%d@%d", &letter, &count, &at); err == nil {
 			_, err = f.WriteAt(bytes.Repeat([]byte{byte(letter)}, int(count)), at)
 		}
@@ -92,6 +94,9 @@ func TestFileTearsOnlyBetweenSectors(t *testing.T) {
 		"a3@0 sync size2 b1@2":              "a2",
 		"a3@0 sync size2":                   "a2",
 		"a3@0 size0 a3@0 sync b3@0":         "a3",
+		"reserve2000 b900@0":                "b512 _1488",
+		"a3@0 sync b9@3 \x004000@12":        "a3",
+		"a900@0 sync b9@0 size800":          "a800",
 		"size2000 b900@0":                   "b512 _1488",
 		"a9@0 sync size3 size2000 b600@3":   "a3 _1997, a3 b509 _1488",
 		"a3@0 size2000 sync b3@3 size90000": "a3 _89997",
@@ -141,5 +146,14 @@ func TestProspectsOfSyncs(t *testing.T) {
 		if got := d.ledger.prospectOf(copies); got != want {
 			t.Errorf("%s: got %d, want %d", steps, got, want)
 		}
+	}
+}
+
+func TestTearCountsOnlyTheChangedBytes(t *testing.T) {
+	d := newDisk(t)
+	asNode(t, d, func() error { return writes(d.dir+"/log", "a3000@0 sync b8@0 b16@3000") })
+	got, err := d.CutPower(faultplan.KeepTorn, rand.New(rand.NewPCG(1, 0)))
+	if want := []Loss{{"log", 16, true}}; err != nil || !slices.Equal(got.Lost, want) {
+		t.Errorf("got %+v, %v", got, err)
 	}
 }

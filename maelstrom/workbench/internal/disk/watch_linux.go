@@ -38,6 +38,9 @@ func (d *Disk) Watch(start func() error) (stop func(), err error) {
 	if d.ledger != nil {
 		d.ledger.noteStart(time.Now())
 	}
+	d.mu.Lock()
+	d.syncs = 0
+	d.mu.Unlock()
 	w := &watcher{disk: d, stopped: make(chan struct{})}
 	started := make(chan error)
 	go func() {

@@ -211,21 +211,29 @@ func (l *Line) parseSlowDisk(words []string) error {
 	return fmt.Errorf("%s needs nodes and a delay, as in %s", l.Fault, examples[l.Fault])
 }
 
-// parsePowerCut parses nodes and optional survivors.
+// parsePowerCut parses nodes and options.
 func (l *Line) parsePowerCut(words []string) error {
-	last := len(words) - 1
-	if last < 0 {
-		return l.parseTargets(words)
+	var nodes []string
+	for _, word := range words {
+		keeps, isKeep := strings.CutPrefix(strings.ToLower(word), keepPrefix)
+		number, isSync := strings.CutPrefix(strings.ToLower(word), syncPrefix)
+		switch {
+		case (isKeep && l.Keeps != "") || (isSync && l.Sync > 0):
+			return fmt.Errorf("%.40q repeats an option; write it once", word)
+		case isKeep && !slices.Contains(survivors, keeps):
+			return unknown("value of "+keepPrefix, keeps, survivors)
+		case isKeep:
+			l.Keeps = Survivors(keeps)
+		case isSync:
+			var err error
+			if l.Sync, err = strconv.Atoi(number); err != nil || l.Sync < 1 {
+				return fmt.Errorf("%.40q is not the number of a sync, such as sync=3", word)
+			}
+		default:
+			nodes = append(nodes, word)
+		}
 	}
-	keeps, isNamed := strings.CutPrefix(strings.ToLower(words[last]), keepPrefix)
-	if !isNamed {
-		return l.parseTargets(words)
-	}
-	if !slices.Contains(survivors, keeps) {
-		return unknown("value of "+keepPrefix, keeps, survivors)
-	}
-	l.Keeps = Survivors(keeps)
-	return l.parseTargets(words[:last])
+	return l.parseTargets(nodes)
 }
 
 // parseTargets parses the nodes of a fault. A semicolon separates two sets of links.

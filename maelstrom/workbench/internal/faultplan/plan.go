@@ -50,7 +50,8 @@ const (
 	KeepEverything Survivors = "everything" // as in a kill
 )
 
-const keepPrefix = "keep="
+// The prefixes of the options of a power cut.
+const keepPrefix, syncPrefix = "keep=", "sync="
 
 var survivors = []string{
 	string(KeepNothing), string(KeepNames), string(KeepTorn), string(KeepEverything),
@@ -85,6 +86,8 @@ type Line struct {
 	Delay   time.Duration
 	// Keeps is what survives a power cut, or "" if the seed selects that.
 	Keeps Survivors
+	// Sync is the number of the sync that a power cut hits, or 0 if the seed selects one.
+	Sync int
 }
 
 // Target has the groups of nodes whose links a fault affects, or the one group that it hits.
@@ -149,17 +152,22 @@ func (l Line) Separator() string {
 	return bar
 }
 
-// Value returns the share, the delay or the survivors as a file has them, or "".
+// Value returns the share, the delay or the options of a power cut as a file has them, or "".
 func (l Line) Value() string {
 	switch {
 	case l.Percent > 0:
 		return strconv.FormatFloat(l.Percent, 'f', -1, 64) + "%"
 	case l.Delay > 0:
 		return l.Delay.String()
-	case l.Keeps != "":
-		return keepPrefix + string(l.Keeps)
 	}
-	return ""
+	var options []string
+	if l.Keeps != "" {
+		options = append(options, keepPrefix+string(l.Keeps))
+	}
+	if l.Sync > 0 {
+		options = append(options, syncPrefix+strconv.Itoa(l.Sync))
+	}
+	return strings.Join(options, " ")
 }
 
 func formatTime(t time.Duration) string {

@@ -12,10 +12,14 @@ import (
 )
 
 // isCrashAfterLoss reports whether an error is the crash of a node that has lost data in a power
-// cut. A node may rightly refuse to go on after a wipe.
+// cut. A node may rightly refuse to go on after a wipe, or after a cut that the bench left
+// incomplete.
 func (e *Evidence) isCrashAfterLoss(err error) bool {
 	var crash *process.CrashError
-	if !errors.As(err, &crash) || len(e.Disks.Wiped) > 0 || e.wasInterrupted(err) {
+	if !errors.As(err, &crash) || e.wasInterrupted(err) {
+		return false
+	}
+	if len(e.Disks.Wiped) > 0 || e.DiskFailure != nil {
 		return false
 	}
 	return slices.ContainsFunc(e.Disks.Cuts[crash.Node], figures.Losses.HasLoss)

@@ -23,14 +23,15 @@ func TestWhichCrashesAPowerCutMakesInvalid(t *testing.T) {
 		e                   *Evidence
 		isInvalid, getsHint bool
 	}{
-		"after a loss":     {&Evidence{Watched: true, Disks: lost, Failure: crash}, true, false},
-		"without a loss":   {&Evidence{Watched: true, Failure: crash}, false, false},
-		"at a spared node": {&Evidence{Watched: true, Disks: lost, Failure: spared}, false, false},
-		"at an uncut node": {&Evidence{Watched: true, Disks: lost, Failure: uncut}, false, false},
-		"after a wipe":     {&Evidence{Watched: true, Disks: wiped, Failure: crash}, false, false},
-		"no crash":         {&Evidence{Watched: true, Disks: lost, Failure: other}, false, false},
-		"EINTR":            {&Evidence{Watched: true, Disks: lost, Failure: interrupted}, false, true},
-		"unwatched EINTR":  {&Evidence{Failure: interrupted}, false, false},
+		"after a loss":       {&Evidence{Watched: true, Disks: lost, Failure: crash}, true, false},
+		"without a loss":     {&Evidence{Watched: true, Failure: crash}, false, false},
+		"at a spared node":   {&Evidence{Watched: true, Disks: lost, Failure: spared}, false, false},
+		"at an uncut node":   {&Evidence{Watched: true, Disks: lost, Failure: uncut}, false, false},
+		"after a failed cut": {&Evidence{Disks: lost, Failure: crash, DiskFailure: other}, false, false},
+		"after a wipe":       {&Evidence{Watched: true, Disks: wiped, Failure: crash}, false, false},
+		"no crash":           {&Evidence{Watched: true, Disks: lost, Failure: other}, false, false},
+		"EINTR":              {&Evidence{Watched: true, Disks: lost, Failure: interrupted}, false, true},
+		"unwatched EINTR":    {&Evidence{Failure: interrupted}, false, false},
 	} {
 		isInvalid, getsHint := crashAfterLoss(c.e) != nil, interruptedCall(c.e) != nil
 		if isInvalid != c.isInvalid || getsHint != c.getsHint {
