@@ -62,7 +62,8 @@ func (b *bench) openDisks(cfg *process.Config) error {
 		b.disks.byNode[id] = d
 		b.disks.connections[id] = newConnections()
 	}
-	if slices.ContainsFunc(names, faultplan.WatchesSyncs) {
+	areProcesses := b.machine.Nodes == nil // a function makes no system calls of its own
+	if areProcesses && slices.ContainsFunc(names, faultplan.WatchesSyncs) {
 		b.Watched = true
 		cfg.Launch = b.disks.watching(cfg.Launch)
 	}

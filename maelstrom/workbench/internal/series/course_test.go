@@ -156,7 +156,7 @@ func TestCourseOnPythonRaft(t *testing.T) {
 				"self.store.replace_after(self.store.last_index(), [entry])",
 				"self.store.log.append(entry)",
 			},
-			"A leader must store its own entries too",
+			"rule acknowledged-entries-stay: broken",
 		},
 		{"read-before-commit", "raft-reads", nil, "not linearizable"},
 		{
