@@ -14,9 +14,9 @@ import (
 	"github.com/tidwall/gjson"
 )
 
-// This file has three stores with a classic crash bug each, and their correct twins. Only a cut that
-// hits a sync finds the first, only one that takes back a rename the second, and only a tear the
-// third.
+// This file has three stores with a classic crash bug each, and their correct twins. Only a cut
+// that hits a sync finds the first, only one that takes back a rename the second, and only a tear
+// the third.
 const (
 	replyBeforeSync = "reply-before-sync"
 	noDirectorySync = "no-directory-sync"

@@ -1,6 +1,7 @@
 package faults
 
 import (
+	"context"
 	"math"
 	"math/rand/v2"
 	"slices"
@@ -53,6 +54,16 @@ func (n *Nemesis) aim(e *episode, due time.Duration) <-chan struct{} {
 	n.aimed = append(n.aimed, e)
 	n.adjustDisks()
 	return hit
+}
+
+// holdUntil aims a power cut, and waits until it is due. It returns false if ctx is canceled first.
+func (n *Nemesis) holdUntil(ctx context.Context, e *episode, due time.Duration) bool {
+	n.aim(e, due)
+	if n.sleepTo(ctx, due) {
+		return true
+	}
+	n.unaim(e)
+	return false
 }
 
 // unaim lets the syncs end that are held for a power cut, which comes late or never.

@@ -15,14 +15,14 @@ import (
 
 const (
 	// leastServed and mostServed bound the number of served requests between two cuts. They are
-	// added again after each cutsPerRound cuts, so that a long test also reaches what a process does
-	// only after many writes, such as a compaction.
+	// added again after each cutsPerRound cuts, so that a long test also reaches what a process
+	// does only after many writes, such as a compaction.
 	leastServed, mostServed = 8, 15
 	cutsPerRound            = 16
 	// meanDowntime is how long the nodes of a cut stay down.
 	meanDowntime = 25 * time.Millisecond
-	// tearWait is how long a cut waits for a write that it can tear. At the default rate, a log with
-	// records of ten bytes fills a sector in that time.
+	// tearWait is how long a cut waits for a write that it can tear. At the default rate, a log
+	// with records of ten bytes fills a sector in that time.
 	tearWait = 1500 * time.Millisecond
 )
 

@@ -47,7 +47,8 @@ func (f *drawnFault) text(nodes []string, precision time.Duration) string {
 	if f.from == faultplan.End {
 		return faultplan.KillOfAll(f.Fault).String()
 	}
-	l := faultplan.Line{From: f.from.Truncate(precision), Until: f.until, Keeps: f.cut.keeps, Sync: f.cut.sync}
+	l := faultplan.Line{From: f.from.Truncate(precision), Until: f.until}
+	l.Keeps, l.Sync = f.cut.keeps, f.cut.sync
 	if f.until != faultplan.End {
 		l.Until = f.until.Truncate(precision)
 	}

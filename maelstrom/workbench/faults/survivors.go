@@ -13,8 +13,8 @@ import (
 // cut has the random choices of one power cut.
 type cut struct {
 	keeps faultplan.Survivors
-	// takesNextSync makes the cut hit the next sync, which usually is the first of a commit. The most
-	// files have unsynced writes then.
+	// takesNextSync makes the cut hit the next sync, which usually is the first of a commit. The
+	// most files have unsynced writes then.
 	takesNextSync bool
 	passes        int    // see disk.Aim
 	sync          int    // see disk.Aim

@@ -62,7 +62,8 @@ func (l Losses) list() string {
 	case count == 1:
 		parts = append(parts, "the rename to "+printable.Line(l.Renames[0]))
 	case count > 1:
-		parts = append(parts, printable.Sprintf("renames to %d names such as %s", count, l.Renames[0]))
+		renames := printable.Sprintf("renames to %d names such as %s", count, l.Renames[0])
+		parts = append(parts, renames)
 	}
 	parts = append(parts, l.describeBytes()...)
 	if len(parts) == 0 {

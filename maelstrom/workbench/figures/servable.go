@@ -183,7 +183,9 @@ func (s *servability) isInMinority(node string, at time.Duration) bool {
 }
 
 // withMajority returns for how much of a time some node was connected.
-func (s *servability) withMajority(during Span) time.Duration { return during.sharedWith(s.majority) }
+func (s *servability) withMajority(during Span) time.Duration {
+	return during.sharedWith(s.majority)
+}
 
 // heldDuring returns for how much of a time a sync was held before a power cut.
 func (s *servability) heldDuring(during Span) time.Duration { return during.sharedWith(s.held) }

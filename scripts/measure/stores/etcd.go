@@ -47,7 +47,8 @@ func (s etcdStore) call(method string, p pair) ([]pair, error) {
 	if err != nil {
 		return nil, err
 	}
-	response, err := http.Post(string(s)+"/v3/kv/"+method, "application/json", bytes.NewReader(body))
+	url := string(s) + "/v3/kv/" + method
+	response, err := http.Post(url, "application/json", bytes.NewReader(body))
 	if err != nil {
 		return nil, err
 	}

@@ -70,8 +70,8 @@ func (c cut) remedy() string {
 func (c cut) explainLostData() string {
 	return c.describe() + " If that held this data, " + c.remedy() + ", and only then reply or " +
 		"send a message that depends on it. If not, check that the node never overwrites, " +
-		"truncates or deletes its only synced copy, and that it loads all data at the start, even " +
-		"after a torn record."
+		"truncates or deletes its only synced copy, and that it loads all data at the start, " +
+		"even after a torn record."
 }
 
 func (c cut) explainEarlyMessage() string {
@@ -128,7 +128,7 @@ func failedRecovery(r *run, f report.Finding) explanation {
 	latest, torn := last(lossy), last(where(lossy, cut.hasTorn))
 	advice := latest.describe()
 	if torn.hasTorn() && !latest.hasTorn() {
-		advice += " The one at " + seconds(torn.Time) + " had torn " + printable.Line(torn.Torn[0]) + "."
+		advice += printable.Sprintf(" The one at %s had torn %s.", seconds(torn.Time), torn.Torn[0])
 	}
 	return explanation{advice: advice + " " + adviceRecover, atAnySpeed: true}
 }

@@ -94,7 +94,9 @@ func (l *ledger) cut(keeps faultplan.Survivors, draws *rand.Rand) (Outcome, erro
 }
 
 // spare returns what remains to be reset if some changes survive, and the files that keep all.
-func spare(all []reset, keeps faultplan.Survivors, draws *rand.Rand) (rest []reset, spared []string) {
+func spare(
+	all []reset, keeps faultplan.Survivors, draws *rand.Rand,
+) (rest []reset, spared []string) {
 	switch keeps {
 	case faultplan.KeepEverything:
 	case faultplan.KeepTorn:

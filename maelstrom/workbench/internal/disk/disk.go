@@ -108,8 +108,8 @@ func New(dir string, canCut bool) (*Disk, error) {
 }
 
 // CutPower takes back what was not synced, except for some survivors. draws selects a file to tear,
-// and where. The node must have exited. A directory beyond the limits loses nothing. After any other
-// error, it may be in a state that no power cut leaves.
+// and where. The node must have exited. A directory beyond the limits loses nothing. After any
+// other error, it may be in a state that no power cut leaves.
 func (d *Disk) CutPower(keeps faultplan.Survivors, draws *rand.Rand) (Outcome, error) {
 	return d.ledger.cut(keeps, draws)
 }

@@ -13,8 +13,8 @@ import (
 )
 
 // This file takes back renames. A journaling file system stores the changes of names in their
-// order, and a sync of any file may store all earlier ones. So the ledger lists the directory before
-// the first rename after a sync, and drops that listing at the next sync.
+// order, and a sync of any file may store all earlier ones. So the ledger lists the directory
+// before the first rename after a sync, and drops that listing at the next sync.
 //
 // A deletion alone is never taken back. SQLite's default commit ends with one, and a sync of the
 // directory follows only with synchronous=EXTRA.

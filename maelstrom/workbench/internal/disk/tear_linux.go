@@ -102,7 +102,8 @@ func tearOne(all []reset, draws *rand.Rand) []reset {
 	if len(written) == 0 {
 		return nil
 	}
-	syncing := slices.DeleteFunc(slices.Clone(written), func(r reset) bool { return !r.isSyncing() })
+	isIdle := func(r reset) bool { return !r.isSyncing() }
+	syncing := slices.DeleteFunc(slices.Clone(written), isIdle)
 	if len(syncing) > 0 && draws.IntN(3) > 0 {
 		written = syncing
 	}

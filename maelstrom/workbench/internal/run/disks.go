@@ -2,7 +2,6 @@ package run
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"io"
 	"maps"
@@ -29,19 +28,6 @@ type disks struct {
 	failure error // of the first fault that has not had its full effect
 	// connections has those to each node since it last recovered from a power cut.
 	connections map[string]*connections
-}
-
-// connections stands for the clients' connections to a node. A real client gets a reset when the
-// node is back from a power cut. Otherwise all clients would idle until their timeouts.
-type connections struct {
-	ctx   context.Context
-	reset func()
-	isCut bool
-}
-
-func newConnections() *connections {
-	ctx, reset := context.WithCancel(context.Background())
-	return &connections{ctx: ctx, reset: reset}
 }
 
 // openDisks prepares the faults of disks, if the test has any. The bench watches the nodes' system
@@ -122,31 +108,6 @@ func (o *noticedOutput) Read(p []byte) (int, error) {
 		o.notice()
 	}
 	return n, err
-}
-
-// untilRecovery returns the context of a request to a node. It ends when the node is back from a
-// power cut.
-func (s *disks) untilRecovery(ctx context.Context, id string) (context.Context, func()) {
-	if len(s.byNode) == 0 {
-		return ctx, func() {}
-	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	ctx, cancel := context.WithCancel(ctx)
-	stop := context.AfterFunc(s.connections[id].ctx, cancel)
-	return ctx, func() {
-		stop()
-		cancel()
-	}
-}
-
-func (s *disks) Started(id string) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if c := s.connections[id]; c != nil && c.isCut {
-		c.reset()
-		s.connections[id] = newConnections()
-	}
 }
 
 func (s *disks) SetAim(id string, aim *disk.Aim) {

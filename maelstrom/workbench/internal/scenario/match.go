@@ -103,7 +103,9 @@ func After(mark Mark) Match { return func(m *Message) bool { return m.Seq > mark
 func Covers(index int64) Match { return func(m *Message) bool { return m.End() >= index } }
 
 // Commits matches a leader's request whose commit index is at least an index.
-func Commits(index int64) Match { return func(m *Message) bool { return m.LeaderCommit.N >= index } }
+func Commits(index int64) Match {
+	return func(m *Message) bool { return m.LeaderCommit.N >= index }
+}
 
 // Granted matches a reply that grants a vote or a pre-vote.
 func Granted(m *Message) bool { return m.Granted }
