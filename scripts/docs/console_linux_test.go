@@ -164,7 +164,7 @@ func (r reader) follow(s step) error {
 	switch {
 	case s.command == "":
 		return r.save(s.block)
-	case onlyReads.MatchString(s.command):
+	case onlyReads.MatchString(s.command) && !s.block.mayFail: // each attempt keeps a terminal
 		return rig.Until(func() error { return r.run(s) })
 	}
 	return r.run(s)
