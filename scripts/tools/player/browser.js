@@ -18,7 +18,9 @@ export function launchBrowser() {
   const executablePath = (process.env.PATH ?? '').split(path.delimiter)
     .map((directory) => path.resolve(directory, name)).find(existsSync);
   assert.ok(executablePath, `there is no ${name} on PATH; install it, or set CHROMIUM`);
-  return chromium.launch({ executablePath, args: ['--disable-gpu', '--disable-quic'] });
+  // A click during a smooth scroll can leave the page anywhere.
+  const args = ['--disable-gpu', '--disable-quic', '--disable-smooth-scrolling'];
+  return chromium.launch({ executablePath, args });
 }
 
 /**
