@@ -74,7 +74,8 @@ func TestCost(t *testing.T) {
 	dir := workDir(t)
 	copyFile(t, *bin, dir+"/maelraft")
 	medianWrite := func(seed int, fault string) float64 {
-		code, out := runBench(t, dir, seed, "--rate 100 --time-limit 60 --nemesis-interval 10 --nemesis "+fault)
+		const load = "--rate 100 --time-limit 60 --nemesis-interval 10"
+		code, out := runBench(t, dir, seed, load+" --nemesis "+fault)
 		results, err := os.ReadFile(filepath.Join(dir, "store", "latest", "results.json"))
 		median := gjson.GetBytes(results, "figures.latency_ms.write.p50").Float()
 		if code != 0 || median == 0 {

@@ -13,6 +13,7 @@ import (
 )
 
 var (
+	noLoss     = figures.Losses{}
 	lostBytes  = figures.Losses{Lost: map[string]int64{"n0/log": 9}}
 	lostRename = figures.Losses{Renames: []string{"n0/log"}}
 	tornLog    = figures.Losses{Lost: lostBytes.Lost, Torn: []string{"n0/log"}}
@@ -38,10 +39,11 @@ func TestAdviceNamesTheMessageThatLeftTooEarly(t *testing.T) {
 		"n0 sent its vote. The power cut at 2.000 s lost": runWithCuts(lostBytes, lostBytes),
 		"too early: sync the file (fsync), and only":      runWithCuts(lostRename, lostBytes),
 		"too early: sync the directory":                   runWithCuts(lostBytes, lostRename),
-		"n0 sent its vote, before a power cut. Store it.": runWithCuts(lostBytes, figures.Losses{}, lostBytes),
+		"n0 sent its vote, before a power cut. Store it.": runWithCuts(lostBytes, noLoss, lostBytes),
 		"": runWithCuts(lostBytes),
 	} {
-		if got := r.sentTooEarly(f, "Store it."); !strings.Contains(got, want) || (got == "") != (want == "") {
+		got := r.sentTooEarly(f, "Store it.")
+		if !strings.Contains(got, want) || (got == "") != (want == "") {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}
@@ -52,7 +54,8 @@ func TestAdviceOnACrashNamesAnEarlierTear(t *testing.T) {
 	f := report.Finding{Subject: subject.Of(subject.Failure, "")}
 	for node, want := range map[string]string{"n0": "The one at 1.000 s had torn n0/log.", "n1": ""} {
 		r.failure = &process.CrashError{Node: node}
-		if got := failedRecovery(r, f).advice; !strings.Contains(got, want) || (got == "") != (want == "") {
+		got := failedRecovery(r, f).advice
+		if !strings.Contains(got, want) || (got == "") != (want == "") {
 			t.Errorf("%s: got %q", node, got)
 		}
 	}

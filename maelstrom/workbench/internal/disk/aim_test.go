@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// Each letter of a test is a sync, which tears never (-), later (l) or now (n). The disk lets it end
-// (e), lets it end slowly (s), or holds it (h).
+// Each letter of a test is a sync, which tears never (-), later (l) or now (n). The disk lets it
+// end (e), lets it end slowly (s), or holds it (h).
 func TestWhichSyncAnAimHolds(t *testing.T) {
 	const far = time.Hour
 	prospects := map[rune]prospect{'-': tearsNever, 'l': tearsLater, 'n': tearsNow}

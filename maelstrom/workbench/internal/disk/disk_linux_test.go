@@ -374,18 +374,26 @@ func isBefore(major, minor int) bool {
 	return a < major || (a == major && b < minor)
 }
 
+// startStalledSync starts a node that writes "a" to the file log, and waits until a slow disk has
+// stalled its sync.
+func startStalledSync(t *testing.T, d *Disk) (node *exec.Cmd, stop func()) {
+	t.Helper()
+	d.Slow(time.Hour)
+	node = exec.Command("dd", "of="+filepath.Join(d.dir, "log"), "conv=fsync")
+	node.Stdin = strings.NewReader("a")
+	stop, err := d.Watch(node.Start)
+	if err != nil {
+		t.Fatal(err)
+	}
+	awaitDelayed(d, 1)
+	return node, stop
+}
+
 func TestSlowSyncEndsEarly(t *testing.T) {
 	t.Parallel()
 	for ending, contents := range map[string]string{"kill": "", "recovery": "a"} {
 		d := newDisk(t)
-		d.Slow(time.Hour)
-		node := exec.Command("dd", "of="+filepath.Join(d.dir, "log"), "conv=fsync")
-		node.Stdin = strings.NewReader("a")
-		stop, err := d.Watch(node.Start)
-		if err != nil {
-			t.Fatal(err)
-		}
-		awaitDelayed(d, 1)
+		node, stop := startStalledSync(t, d)
 		if ending == "kill" {
 			_ = node.Process.Kill()
 		} else {
@@ -401,14 +409,7 @@ func TestHeldSyncEndsOnlyWithItsAim(t *testing.T) {
 	t.Parallel()
 	for ending, contents := range map[string]string{"cut": "", "no cut": "a"} {
 		d, hit := newDisk(t), make(chan struct{})
-		d.Slow(time.Hour)
-		node := exec.Command("dd", "of="+filepath.Join(d.dir, "log"), "conv=fsync")
-		node.Stdin = strings.NewReader("a")
-		stop, err := d.Watch(node.Start)
-		if err != nil {
-			t.Fatal(err)
-		}
-		awaitDelayed(d, 1)
+		node, stop := startStalledSync(t, d)
 		d.SetAim(&Aim{Hit: func(int) { close(hit) }})
 		d.Slow(0)
 		<-hit
