@@ -41,7 +41,8 @@ func (TestCommand) FlagGroups() []cli.FlagGroup {
 			"nodes", "data-flag", "run-flag", "no-services", "cluster", "tls",
 		}},
 		{Title: "Load", Flags: []string{
-			"concurrency", "topology", "key-count", "max-txn-length", "max-writes-per-key",
+			"concurrency", "client-timeout", "topology", "key-count", "max-txn-length",
+			"max-writes-per-key",
 		}},
 		{Title: "Network and faults", Flags: []string{
 			"latency", "latency-dist", "nemesis-interval", "nemesis-plan", "redeliver",

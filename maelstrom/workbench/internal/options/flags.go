@@ -44,6 +44,8 @@ type Flags struct {
 	Rate float64 `help:"Target number of operations per second, over all clients (Maelstrom's default is 5)." default:"100"`
 	// TimeLimit is how long operations are issued, in seconds.
 	TimeLimit float64 `help:"Duration of the load in seconds, or with a unit, as in 2m." default:"20" unit:"s"`
+	// ClientTimeout is how long a client waits for a reply, in seconds. 0 means the workload's.
+	ClientTimeout float64 `help:"Time for which a client waits for a reply, in seconds or with a unit, as in 500ms. Default: 5 s; in lin-kv, 1 s or ten latencies." default:"0" placeholder:"TIME" unit:"s" json:",omitempty"`
 	// Latency is the mean one-way delay between nodes, in milliseconds.
 	Latency int `help:"Mean one-way delay between nodes in milliseconds. Client messages are not delayed." default:"0" unit:"ms"`
 	// LatencyDist is the distribution of that delay.

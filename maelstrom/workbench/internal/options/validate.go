@@ -172,6 +172,9 @@ func (o Request) validateTimes() error {
 		return fmt.Errorf("--rate must be between 0 and %d operations per second, not %v", maxRate, o.Rate)
 	case !within(o.TimeLimit, math.SmallestNonzeroFloat64, maxSeconds):
 		return fmt.Errorf("--time-limit must be more than 0 and at most %d seconds, not %v", maxSeconds, o.TimeLimit)
+	case o.ClientTimeout != 0 && !within(o.ClientTimeout, 0.001, maxSeconds):
+		return fmt.Errorf("--client-timeout must be between 0.001 and %d seconds, not %v",
+			maxSeconds, o.ClientTimeout)
 	case o.Latency < 0 || o.Latency > maxLatencyMS:
 		return fmt.Errorf("--latency must be between 0 and %d milliseconds, not %d", maxLatencyMS, o.Latency)
 	case !within(o.NemesisInterval, 0.001, maxSeconds):

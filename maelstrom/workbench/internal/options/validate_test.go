@@ -3,6 +3,7 @@ package options
 import (
 	"strings"
 	"testing"
+	"time"
 )
 
 // FuzzOptions checks that validation never panics, and that valid options yield a thread count that
@@ -57,6 +58,27 @@ func TestMaxOutageIsValidated(t *testing.T) {
 	} {
 		if err := plain().With(f).Validate(); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", want, err)
+		}
+	}
+}
+
+func TestClientTimeout(t *testing.T) {
+	for _, c := range []struct {
+		flags Flags
+		want  time.Duration
+	}{
+		{Flags{}, time.Second},
+		{Flags{ClientTimeout: 3}, 3 * time.Second},
+		{Flags{ClientTimeout: 0.5, Latency: 200}, 500 * time.Millisecond},
+		{Flags{ClientTimeout: 8, Workload: "kafka"}, 8 * time.Second},
+	} {
+		if got := plain().With(c.flags).Preview().Load.ReplyTimeout; got != c.want {
+			t.Errorf("%+v: got %v", c.flags, got)
+		}
+	}
+	for _, wrong := range []float64{-1, 1e-12, 1e12} {
+		if plain().With(Flags{ClientTimeout: wrong}).Validate() == nil {
+			t.Errorf("accepted %v", wrong)
 		}
 	}
 }

@@ -75,6 +75,9 @@ func (o Request) describeLoad(cluster []*transport.Remote) spec.Load {
 	default:
 		l.Settle, l.Ends = settle, true
 	}
+	if o.ClientTimeout > 0 {
+		l.ReplyTimeout = seconds(o.ClientTimeout)
+	}
 	if o.Scenario != "" {
 		l.Scenarios, _ = o.selectScenarios() // validated
 	}
