@@ -1,4 +1,4 @@
-package maelstrom
+package proc
 
 import (
 	"io"
@@ -10,11 +10,13 @@ import (
 // A pipe that is opened again has deadlines, so it is polled, and it ends when its writer does.
 func TestPollablePipe(t *testing.T) {
 	r, w, err := os.Pipe()
-	must(t, err)
+	if err != nil {
+		t.Fatal(err)
+	}
 	defer r.Close()
 	_, _ = w.WriteString("a line\n")
 	_ = w.Close()
-	again := pollable(r, os.O_RDONLY)
+	again := Pollable(r, os.O_RDONLY)
 	if again == r {
 		t.Fatal("the pipe was not opened again")
 	}
@@ -30,9 +32,11 @@ func TestPollablePipe(t *testing.T) {
 // The same holds for the end that the node writes to.
 func TestPollableOutput(t *testing.T) {
 	r, w, err := os.Pipe()
-	must(t, err)
+	if err != nil {
+		t.Fatal(err)
+	}
 	defer r.Close()
-	again := pollable(w, os.O_WRONLY)
+	again := Pollable(w, os.O_WRONLY)
 	_ = w.Close()
 	if err := again.SetWriteDeadline(time.Time{}); err != nil {
 		t.Error(err)
