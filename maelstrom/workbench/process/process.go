@@ -26,8 +26,8 @@ import (
 // drainLimit is how long the bench waits for the rest of an exited node's stderr.
 const drainLimit = 500 * time.Millisecond
 
-// CrashError reports that a node exited before the end of the test. The command then exits with
-// code 255, as Maelstrom does.
+// CrashError reports that a node exited before the end of the test. Unless it is a refusal, the
+// command then exits with code 255, as Maelstrom does.
 type CrashError struct {
 	// Node is its name.
 	Node string
@@ -37,6 +37,9 @@ type CrashError struct {
 	Last string
 	// Tail holds its last stderr lines.
 	Tail []string
+	// IsMisuse reports that the node has exited with the code for bad arguments, which blames its
+	// set-up. IsRefusal reports that it has done so before its first init_ok.
+	IsMisuse, IsRefusal bool
 
 	quote []string // of stderr; it may start before Tail
 }
@@ -47,6 +50,9 @@ func (e *CrashError) Error() string {
 	quote := e.quote
 	if quote == nil {
 		quote = stderr.QuoteLines(e.Tail)
+	}
+	if e.IsRefusal {
+		return fmt.Sprintf("node %s refused to start (%s).\n%s", e.Node, e.Status, quoteText(quote))
 	}
 	return fmt.Sprintf("node %s ended (%s) while the test was running; a node must stay up until "+
 		"it is killed.\nThe last message sent to it: %s\n%s",
@@ -111,6 +117,8 @@ type process struct {
 	printedInitOK atomic.Bool
 	// replaces reports that the node has had an earlier process.
 	replaces bool
+	// mayRefuse is false under Maelstrom's rules, which know only crashes.
+	mayRefuse bool
 	// spent is the largest CPU time that was measured. measuring guards it.
 	spent     time.Duration
 	measuring sync.Mutex
@@ -136,6 +144,7 @@ func (c *Cluster) start(id string, args []string) (*process, error) {
 		return nil, err
 	}
 	p := &process{id: id, log: log, exited: make(chan struct{})}
+	p.mayRefuse = !c.Network.Quirks
 	if c.MustRead {
 		p.stdinClosed = make(chan []string, 1)
 	}
@@ -212,6 +221,9 @@ func (p *process) err() error {
 // the thread that read them has crashed.
 const statusStdinClosed = "it closed its stdin, although its process still ran"
 
+// statusBadArguments is the Status of a node that has exited as maelraft does for bad arguments.
+const statusBadArguments = "exit status 254"
+
 // watch calls fail if the process exits without being stopped, or closes its stdin.
 func (p *process) watch(fail func(error)) {
 	e := &CrashError{Node: p.id}
@@ -227,6 +239,8 @@ func (p *process) watch(fail func(error)) {
 			p.kill()
 		}
 		e.Status, e.Tail, e.quote = p.status, p.log.tail(), p.log.quote()
+		e.IsMisuse = p.mayRefuse && p.status == statusBadArguments
+		e.IsRefusal = e.IsMisuse && !p.replaces && !p.printedInitOK.Load()
 	}
 	if p.ctx.Err() == nil {
 		if last := p.last.Load(); last != nil {

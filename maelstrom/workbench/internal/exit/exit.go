@@ -11,6 +11,7 @@ import (
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/history"
 	"maelraft/maelstrom/workbench/members"
+	"maelraft/maelstrom/workbench/process"
 )
 
 // The exit codes, which are the same as Maelstrom's.
@@ -43,13 +44,17 @@ func Error(v checker.Verdict, err error) error {
 	return WithCode(err)
 }
 
-// WithCode gives an error about an option or a file the exit code for bad arguments.
+// WithCode gives an error about an option or a file, and a node's refusal to start, the exit code
+// for bad arguments.
 func WithCode(err error) error {
 	if file := (*history.FileError)(nil); errors.As(err, &file) {
 		return cli.BadArguments(file)
 	}
 	if option := (*members.OptionError)(nil); errors.As(err, &option) {
 		return cli.BadArguments(option)
+	}
+	if crash, ok := errors.AsType[*process.CrashError](err); ok && crash.IsRefusal {
+		return cli.BadArguments(err)
 	}
 	return err
 }

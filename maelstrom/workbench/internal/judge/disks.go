@@ -16,7 +16,7 @@ import (
 // incomplete.
 func (e *Evidence) isCrashAfterLoss(err error) bool {
 	var crash *process.CrashError
-	if !errors.As(err, &crash) || e.wasInterrupted(err) {
+	if !errors.As(err, &crash) || crash.IsMisuse || e.wasInterrupted(err) {
 		return false
 	}
 	if len(e.Disks.Wiped) > 0 || e.DiskFailure != nil {

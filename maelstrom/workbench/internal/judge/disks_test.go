@@ -18,12 +18,14 @@ func TestWhichCrashesAPowerCutMakesInvalid(t *testing.T) {
 	crash := &process.CrashError{Node: "n0", Tail: []string{"bad header"}}
 	interrupted := &process.CrashError{Node: "n0", Tail: []string{"fsync: Interrupted system call"}}
 	spared, uncut := &process.CrashError{Node: "n1"}, &process.CrashError{Node: "n2"}
+	misused := &process.CrashError{Node: "n0", IsMisuse: true}
 	other := errors.New("EINTR")
 	for name, c := range map[string]struct {
 		e                   *Evidence
 		isInvalid, getsHint bool
 	}{
 		"after a loss":       {&Evidence{Watched: true, Disks: lost, Failure: crash}, true, false},
+		"with code 254":      {&Evidence{Watched: true, Disks: lost, Failure: misused}, false, false},
 		"without a loss":     {&Evidence{Watched: true, Failure: crash}, false, false},
 		"at a spared node":   {&Evidence{Watched: true, Disks: lost, Failure: spared}, false, false},
 		"at an uncut node":   {&Evidence{Watched: true, Disks: lost, Failure: uncut}, false, false},

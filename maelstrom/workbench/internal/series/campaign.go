@@ -189,7 +189,8 @@ func (x *campaignRunner) test(ctx context.Context, seed uint64) (campaign.Outcom
 	opts, output := x.opts, &bytes.Buffer{}
 	opts.Seed, opts.NodeArgs = seed, slices.Clone(opts.NodeArgs)
 	r, err := x.run(ctx, opts, output)
-	if option := (*options.Error)(nil); err != nil && (r.Store == "" || errors.As(err, &option)) {
+	code, _ := exit.Describe(exit.WithCode(err))
+	if code == exit.BadArguments || (err != nil && r.Store == "") {
 		return campaign.Outcome{}, err // the store or an option is at fault, whatever the seed
 	}
 	dir := store.Dir{Path: r.Store}
