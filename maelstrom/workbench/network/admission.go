@@ -1,8 +1,8 @@
 package network
 
 // HoldPeers makes the messages of other nodes to a node wait until AdmitPeers. It also ends when
-// the node sends a message to a node, because it may then wait for a reply. Clients and services
-// are not affected.
+// the node sends a message to a node, because it may then wait for a reply. Clients, services and
+// IP packets are not affected.
 func (rt *Network) HoldPeers(id string) {
 	rt.mu.Lock()
 	defer rt.mu.Unlock()

@@ -366,7 +366,7 @@ func (rt *Network) post(m protocol.Message) {
 		return
 	}
 	push := ib.push
-	if rt.isBetweenNodes(m.Src, m.Dest) {
+	if rt.isBetweenNodes(m.Src, m.Dest) && m.Kind != protocol.PacketType {
 		rt.admitPeers(rt.nodes[m.Src])
 		push = ib.pushFromPeer
 	}

@@ -104,6 +104,10 @@ type Message struct {
 	Age int
 }
 
+// PacketType is the type of the messages in which maelraft wrap carries the IP packets of a server.
+// They belong to the network, so they say nothing about what a node does.
+const PacketType = "ip_packet"
+
 // BodyType returns the type that a body states, or "?" if it has none.
 func BodyType(body []byte) string {
 	kind, _ := readBody(body)

@@ -9,6 +9,7 @@ import (
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/internal/check"
 	"maelraft/maelstrom/workbench/internal/store"
+	"maelraft/maelstrom/workbench/protocol"
 )
 
 // ring returns a broadcast node that forwards messages around a ring of three. With echoes, it also
@@ -49,5 +50,27 @@ func TestForwardingLoopIsDetected(t *testing.T) {
 		if err != nil || fmt.Sprint(h.Talk()) != "map[n0:[n1] n1:[n2] n2:[n0]]" {
 			t.Errorf("links recorded in the history: %v, %v", h.Talk(), err)
 		}
+	}
+}
+
+// TCP sends a packet when it gets one, so a cut ends its traffic as it ends a loop.
+func TestPacketsAreNoForwardingLoop(t *testing.T) {
+	node := flooding(func(s *setNode) {
+		s.on[protocol.PacketType] = func(m letter) { s.send(m.src, protocol.PacketType, fields{}) }
+		spread := s.spread
+		s.spread = func(message int, from string) {
+			spread(message, from)
+			for _, peer := range []string{"n0", "n1", "n2"} {
+				if message < 5 && peer != s.id {
+					s.send(peer, protocol.PacketType, fields{})
+				}
+			}
+		}
+	})
+	o := toyOptions(t, 1)
+	o.Workload, o.Topology, o.Rate, o.Latency = "broadcast", "total", 10, 10
+	r, _, err := run(t, "packets", o, using(launchSketch(node)))
+	if err != nil || r.Strict != checker.Valid {
+		t.Errorf("%s, %v, %v", r.Strict, r.Reasons, err)
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"maelraft/maelstrom/workbench/history"
 	"maelraft/maelstrom/workbench/internal/raftmsg"
 	"maelraft/maelstrom/workbench/network"
+	"maelraft/maelstrom/workbench/protocol"
 )
 
 // maxRead is how many bytes of a journal are read. The rest counts as missing.
@@ -191,12 +192,17 @@ func openTraffic(dir string, h *history.History) *traffic {
 func readTraffic(journal io.Reader, h *history.History) *traffic {
 	t := &traffic{nodes: h.Nodes, from: map[string][]*message{}, to: map[string][]*message{}}
 	t.requests = map[exchange]*message{}
+	hasPackets := false // they hide the messages between real servers
 	summary, err := network.ReadJournal(journal, func(record network.JournalRecord) {
+		if record.Type == protocol.PacketType {
+			hasPackets = true
+			return
+		}
 		m := &message{JournalRecord: record}
 		m.msgID, m.inReplyTo = m.id("msg_id"), m.id("in_reply_to")
 		t.all = append(t.all, m)
 	})
-	t.complete = err == nil && !summary.EndsEarly() && !summary.HasGaps()
+	t.complete = err == nil && !summary.EndsEarly() && !summary.HasGaps() && !hasPackets
 	slices.SortStableFunc(t.all, inOrderOfSending)
 	for _, m := range t.all {
 		t.from[m.Src], t.to[m.Dest] = append(t.from[m.Src], m), append(t.to[m.Dest], m)

@@ -46,6 +46,16 @@ func TestStaleNeedsEveryWrite(t *testing.T) {
 	}
 }
 
+func TestPacketsAreNoEvidence(t *testing.T) {
+	for kind, isEvidence := range map[string]bool{"gossip": true, "ip_packet": false} {
+		journal := strings.Replace(staleJournal, "gossip", kind, 1)
+		traffic := readTraffic(strings.NewReader(journal), &history.History{Header: twoNodes})
+		if traffic.complete != isEvidence || (len(traffic.betweenNodes()) > 0) != isEvidence {
+			t.Errorf("%s: complete is %v, with %v", kind, traffic.complete, traffic.betweenNodes())
+		}
+	}
+}
+
 func TestIdleCASStoresNothing(t *testing.T) {
 	journal := strings.NewReplacer(
 		`"type":"read","sent_ns":4`, `"type":"cas","sent_ns":4`, `"error"`, `"cas_ok"`,

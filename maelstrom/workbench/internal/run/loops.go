@@ -9,6 +9,7 @@ import (
 	"maelraft/maelstrom/workbench/clock"
 	"maelraft/maelstrom/workbench/internal/diagnosis"
 	"maelraft/maelstrom/workbench/network"
+	"maelraft/maelstrom/workbench/protocol"
 )
 
 const (
@@ -64,9 +65,14 @@ func (b *bench) findSlowLoop() {
 	}
 }
 
-// messageRate measures the messages per second between nodes over a period.
+// messageRate measures the messages per second between nodes over a period. IP packets do not
+// count, because the traffic of TCP also dies out after a cut, and would look like a loop.
 func (b *bench) messageRate(ctx context.Context, span time.Duration) int {
-	before := b.cluster.Net.Snapshot().Servers.Sent
+	sent := func() int {
+		s := b.cluster.Net.Snapshot()
+		return s.Servers.Sent - s.ServersByType[protocol.PacketType]
+	}
+	before := sent()
 	clock.Sleep(ctx, span)
-	return int(float64(b.cluster.Net.Snapshot().Servers.Sent-before) / span.Seconds())
+	return int(float64(sent()-before) / span.Seconds())
 }
