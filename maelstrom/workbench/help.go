@@ -167,7 +167,7 @@ func line(b *strings.Builder, src, dest, body string) {
 }
 
 // paragraph writes text wrapped at helpWidth.
-func paragraph(b *strings.Builder, indent, text string) { wrap(b, indent, text, helpWidth) }
+func paragraph(b *strings.Builder, indent, text string) { wrapText(b, indent, text, helpWidth) }
 
 // labeled writes a paragraph with a label in its margin.
 func labeled(b *strings.Builder, label, text string) {
@@ -181,8 +181,8 @@ func labeled(b *strings.Builder, label, text string) {
 // a word.
 var unbroken = regexp.MustCompile(`'maelraft [^'\n]{1,50}'\S*|\S+`)
 
-// wrap writes text in indented lines that end at the given column.
-func wrap(b *strings.Builder, indent, text string, width int) {
+// wrapText writes text in indented lines that end at the given column.
+func wrapText(b *strings.Builder, indent, text string, width int) {
 	column := 0
 	for _, word := range unbroken.FindAllString(text, -1) {
 		switch {
