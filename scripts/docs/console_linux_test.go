@@ -50,17 +50,22 @@ func TestConsoleExamples(t *testing.T) {
 		}
 		slots <- struct{}{}
 		pages.Go(func() {
-			t.Run(name, func(t *testing.T) { m.replay(t, bin, steps) })
+			t.Run(name, func(t *testing.T) { m.replay(t, bin, file, steps) })
 			<-slots
 		})
 	}
 }
 
-func (m manual) replay(t *testing.T, bin string, steps []step) {
+func (m manual) replay(t *testing.T, bin, file string, steps []step) {
 	if slices.ContainsFunc(steps, step.isSlow) {
 		skipUnlessFull(t)
 	}
-	if s, err := newReader(t, bin).followAll(steps); err != nil {
+	user := asCaller
+	if file == serversPage {
+		needEtcd(t)
+		user = withoutRoot
+	}
+	if s, err := newReader(t, bin, user).followAll(steps); err != nil {
 		t.Fatal(err.Error() + m.advice(s.block.place))
 	}
 }
@@ -123,7 +128,7 @@ type reader struct {
 	toMachine, toManual *strings.Replacer
 }
 
-func newReader(t *testing.T, bin string) reader {
+func newReader(t *testing.T, bin string, user account) reader {
 	parent := t.TempDir()
 	dir, clone := filepath.Join(parent, "work"), filepath.Join(parent, "maelraft")
 	repository, err := filepath.Abs(root)
@@ -131,6 +136,7 @@ func newReader(t *testing.T, bin string) reader {
 	if err != nil {
 		t.Fatal(err)
 	}
+	user.admit(t, dir, parent, filepath.Dir(parent), bin, filepath.Dir(bin))
 	host := net.ParseIP(rig.New(dir).Host()).To4()
 	network := fmt.Sprintf("127.%d.%d.", host[1], host[2])
 	if network == "127.0.0." {
@@ -143,7 +149,7 @@ func newReader(t *testing.T, bin string) reader {
 		"PYTHONUNBUFFERED=", // if set, it would hide a missing flush
 	}
 	return reader{
-		t: t, dir: dir, shell: startShell(t, dir, env...),
+		t: t, dir: dir, shell: startShell(t, dir, user, env...),
 		toMachine: strings.NewReplacer("127.0.0.", network),
 		toManual:  strings.NewReplacer(network, "127.0.0.", dir, home),
 	}
@@ -206,6 +212,7 @@ func (r reader) save(b block) error {
 		}
 	}
 	writeFile(r.t, path, text, 0o644) // a file that exists keeps its mode
+	r.shell.user.admit(r.t, path)
 	return nil
 }
 
@@ -236,7 +243,7 @@ func TestWrongExampleIsFound(t *testing.T) {
 	const example = "```text title=a\none\ntwo\n```\n\n" +
 		"```diff title=a\n one\n-two\n+three\n```\n\n" +
 		"```console\n$ cat a |\n  tail -n 1\nthree\n$ false\n$ echo $?\n1\n$ cat a\none\n```\n"
-	r, steps := newReader(t, t.TempDir()), stepsOf(parsePage(example))
+	r, steps := newReader(t, t.TempDir(), asCaller), stepsOf(parsePage(example))
 	for i, s := range steps {
 		if err := r.follow(s); (err != nil) != (i == 5) {
 			t.Errorf("step %d of %d: %v", i, len(steps), err)
@@ -255,7 +262,7 @@ func TestOnlyAListedExampleMayFail(t *testing.T) {
 		"b.md": "a.md#first", "a.md#first": "a.md#second", "a.md": "",
 	} {
 		m.breaks = compat.Breaks{listed}
-		failed, _ := newReader(t, t.TempDir()).followAll(stepsOf(m.read(t, "a.md")))
+		failed, _ := newReader(t, t.TempDir(), asCaller).followAll(stepsOf(m.read(t, "a.md")))
 		if failed.block.place != want {
 			t.Errorf("with a step for %s, %q fails; want %q", listed, failed.block.place, want)
 		}

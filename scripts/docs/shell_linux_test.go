@@ -18,6 +18,31 @@ import (
 type shell struct {
 	t     *testing.T
 	input io.Writer
+	user  account
+}
+
+// account selects the user of a shell.
+type account bool
+
+const (
+	asCaller    account = false
+	withoutRoot account = true // root becomes nobody
+)
+
+const nobody = 65534
+
+func (a account) isNobody() bool { return a == withoutRoot && os.Geteuid() == 0 }
+
+// admit gives files to the user. Root keeps its access, except from within a user namespace.
+func (a account) admit(t *testing.T, paths ...string) {
+	if !a.isNobody() {
+		return
+	}
+	for _, path := range paths {
+		if err := os.Chown(path, nobody, nobody); err != nil {
+			t.Fatal(err)
+		}
+	}
 }
 
 // shellPrelude lowers the priority of the commands that only compute. Other pages run meanwhile,
@@ -29,10 +54,13 @@ status=0
 // endOfCommand is printed after the output of each command. No example prints that byte.
 const endOfCommand = "\x00"
 
-func startShell(t *testing.T, dir string, env ...string) shell {
+func startShell(t *testing.T, dir string, user account, env ...string) shell {
 	cmd := exec.Command("bash")
 	cmd.Dir, cmd.Env = dir, append(os.Environ(), env...)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	if user.isNobody() {
+		cmd.SysProcAttr.Credential = &syscall.Credential{Uid: nobody, Gid: nobody}
+	}
 	input, err := cmd.StdinPipe()
 	if err == nil {
 		err = cmd.Start()
@@ -45,7 +73,7 @@ func startShell(t *testing.T, dir string, env ...string) shell {
 		_ = cmd.Wait()
 	})
 	fmt.Fprint(input, shellPrelude)
-	return shell{t, input}
+	return shell{t, input, user}
 }
 
 // start runs a command on a terminal of its own, so that the later output of a background job does
@@ -56,6 +84,7 @@ func (s shell) start(command string) *screen {
 		s.t.Fatal(err)
 	}
 	s.t.Cleanup(func() { slave.Close(); master.Close() })
+	s.user.admit(s.t, slave.Name())
 	out := &screen{finished: make(chan struct{})}
 	go func() { _, _ = io.Copy(out, master) }() // until the terminal is closed
 	// The exit code of the previous command is restored, for "echo $?".
