@@ -179,7 +179,7 @@ func TestOfficialScriptRefusesLink(t *testing.T) {
 	}
 }
 
-// Package workbench tests search and replay on other programs. These tests need our node.
+// Package bench tests search and replay on other programs. These tests need our node.
 
 // virtualPass is the outcome of search or replay with --json and exit code 0.
 type virtualPass struct {

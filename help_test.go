@@ -11,11 +11,11 @@ import (
 
 	"github.com/alecthomas/kong"
 
+	"maelraft/internal/base/cli"
+	"maelraft/internal/bench"
+	"maelraft/internal/bench/cluster/process"
+	"maelraft/internal/bench/faults"
 	"maelraft/internal/short"
-	"maelraft/maelstrom/cli"
-	"maelraft/maelstrom/workbench"
-	"maelraft/maelstrom/workbench/faults"
-	"maelraft/maelstrom/workbench/process"
 )
 
 // helpOf returns the help of a command at 80 columns.
@@ -257,7 +257,7 @@ func paste(t *testing.T, dir, text string) {
 // checkPasted returns the error with which maelraft would refuse some arguments in dir.
 func checkPasted(dir string, args []string) error {
 	if args[0] == "help" {
-		return workbench.WriteHelp(&strings.Builder{}, args[1])
+		return bench.WriteHelp(&strings.Builder{}, args[1])
 	}
 	if i := slices.Index(args, "--bin") + 1; i > 0 {
 		if !filepath.IsAbs(args[i]) {
@@ -286,10 +286,10 @@ func TestCommandsOfTheHelpCanBePasted(t *testing.T) {
 	if _, err := exec.LookPath("python3"); err != nil {
 		t.Skip("the starter needs python3")
 	}
-	for _, topic := range (workbench.HelpCommand{}).Completions()["topic"] {
+	for _, topic := range (bench.HelpCommand{}).Completions()["topic"] {
 		t.Run(topic, func(t *testing.T) {
 			var page strings.Builder
-			if err := workbench.WriteHelp(&page, topic); err != nil {
+			if err := bench.WriteHelp(&page, topic); err != nil {
 				t.Fatal(err)
 			}
 			paste(t, t.TempDir(), page.String())

@@ -7,11 +7,11 @@ import (
 
 	"github.com/alecthomas/kong"
 
+	"maelraft/internal/base/cli"
+	"maelraft/internal/bench"
+	"maelraft/internal/bench/faults"
 	"maelraft/maelstrom"
-	"maelraft/maelstrom/cli"
 	"maelraft/maelstrom/minimal"
-	"maelraft/maelstrom/workbench"
-	"maelraft/maelstrom/workbench/faults"
 )
 
 // commands is the command line. Maelstrom starts a node without arguments, so that is the default.
@@ -21,16 +21,16 @@ type commands struct {
 	Node    maelstrom.Options `cmd:"" group:"node" default:"withargs" help:"Run a Maelstrom node on stdin and stdout. The default." detail:"The node serves lin-kv or another workload." exit:"0 end of stdin, 254 bad arguments, 255 the node has failed"`
 	Minimal minimal.Command   `cmd:"" group:"node" help:"Run the lin-kv node that is written to be read." detail:"The node is one file on the Raft core." exit:"0 end of stdin, 254 bad arguments, 255 the node has failed"`
 
-	Test      workbench.TestCommand      `cmd:"" group:"test" help:"Test nodes as 'maelstrom test' does." exit:"0 valid, 1 invalid, 2 unknown, 254 bad arguments, 255 no verdict"`
-	Wrap      workbench.WrapCommand      `cmd:"" group:"test" help:"Make a node of a real TCP server, such as etcd, for test." detail:"The server runs in a network namespace of its own, and its packets travel in messages (docs/bench/servers.md). For example, as the --bin of a test:\n\n  #!/bin/sh\n  exec maelraft wrap \"$@\" --client /path/to/client.py -- \\\n    my-server --listen {ip}:7000 --peers {peers} --data {dir}" exit:"0 end of stdin, 254 bad arguments or no namespaces, 255 the server or the client has failed"`
-	Search    workbench.SearchCommand    `cmd:"" group:"test" help:"Search for a bug in a Raft, in virtual time, and shrink it." exit:"0 valid, 1 invalid, 2 unknown, 254 bad arguments or no virtual time, 255 no verdict"`
-	Replay    workbench.ReplayCommand    `cmd:"" group:"test" help:"Play a schedule that search has stored." detail:"For example:\n\n  maelraft replay store/latest --bin mine/node.py" exit:"0 valid, 1 invalid, 2 unknown, 254 bad arguments or no virtual time, 255 no verdict"`
-	Check     workbench.CheckCommand     `cmd:"" group:"test" help:"Check histories of Maelstrom, 'maelraft test', Knossos or Elle." exit:"0 valid, 1 invalid, 2 unknown, 254 bad arguments or a file that is not a history"`
-	Browse    workbench.BrowseCommand    `cmd:"" group:"test" help:"List the stored runs and their reports in a browser." exit:"0 stopped by a signal, 254 bad arguments, 255 cannot listen"`
-	Help      workbench.HelpCommand      `cmd:"" group:"test" help:"Describe a workload's messages, a challenge or the Raft course." detail:"For example: maelraft help broadcast. Without a topic, the topics are listed." exit:"0 shown, 254 bad arguments"`
-	Learn     workbench.LearnCommand     `cmd:"" group:"test" help:"Run a lesson on Raft, and write a page that replays it." exit:"0 written or listed, 254 bad arguments, 255 failed"`
-	New       workbench.NewCommand       `cmd:"" group:"test" help:"Write a starter for the Raft course: Python, Go or JavaScript." detail:"A starter is one source file with an event loop and empty handlers, and a README. No file is overwritten." exit:"0 written, 254 bad arguments or a file exists, 255 failed"`
-	Maelstrom workbench.MaelstromCommand `cmd:"" group:"test" passthrough:"" help:"Replace the official Maelstrom, with its flags and verdict." detail:"For example: maelraft maelstrom test. A link named maelstrom does the same."`
+	Test      bench.TestCommand      `cmd:"" group:"test" help:"Test nodes as 'maelstrom test' does." exit:"0 valid, 1 invalid, 2 unknown, 254 bad arguments, 255 no verdict"`
+	Wrap      bench.WrapCommand      `cmd:"" group:"test" help:"Make a node of a real TCP server, such as etcd, for test." detail:"The server runs in a network namespace of its own, and its packets travel in messages (docs/bench/servers.md). For example, as the --bin of a test:\n\n  #!/bin/sh\n  exec maelraft wrap \"$@\" --client /path/to/client.py -- \\\n    my-server --listen {ip}:7000 --peers {peers} --data {dir}" exit:"0 end of stdin, 254 bad arguments or no namespaces, 255 the server or the client has failed"`
+	Search    bench.SearchCommand    `cmd:"" group:"test" help:"Search for a bug in a Raft, in virtual time, and shrink it." exit:"0 valid, 1 invalid, 2 unknown, 254 bad arguments or no virtual time, 255 no verdict"`
+	Replay    bench.ReplayCommand    `cmd:"" group:"test" help:"Play a schedule that search has stored." detail:"For example:\n\n  maelraft replay store/latest --bin mine/node.py" exit:"0 valid, 1 invalid, 2 unknown, 254 bad arguments or no virtual time, 255 no verdict"`
+	Check     bench.CheckCommand     `cmd:"" group:"test" help:"Check histories of Maelstrom, 'maelraft test', Knossos or Elle." exit:"0 valid, 1 invalid, 2 unknown, 254 bad arguments or a file that is not a history"`
+	Browse    bench.BrowseCommand    `cmd:"" group:"test" help:"List the stored runs and their reports in a browser." exit:"0 stopped by a signal, 254 bad arguments, 255 cannot listen"`
+	Help      bench.HelpCommand      `cmd:"" group:"test" help:"Describe a workload's messages, a challenge or the Raft course." detail:"For example: maelraft help broadcast. Without a topic, the topics are listed." exit:"0 shown, 254 bad arguments"`
+	Learn     bench.LearnCommand     `cmd:"" group:"test" help:"Run a lesson on Raft, and write a page that replays it." exit:"0 written or listed, 254 bad arguments, 255 failed"`
+	New       bench.NewCommand       `cmd:"" group:"test" help:"Write a starter for the Raft course: Python, Go or JavaScript." detail:"A starter is one source file with an event loop and empty handlers, and a README. No file is overwritten." exit:"0 written, 254 bad arguments or a file exists, 255 failed"`
+	Maelstrom bench.MaelstromCommand `cmd:"" group:"test" passthrough:"" help:"Replace the official Maelstrom, with its flags and verdict." detail:"For example: maelraft maelstrom test. A link named maelstrom does the same."`
 
 	Serve  maelstrom.ServeCommand  `cmd:"" group:"cluster" help:"Run nodes as a real cluster, on this machine or on several." detail:"Nodes use TCP, and clients HTTP." exit:"0 stopped by a signal, 254 bad arguments, 255 the node has failed"`
 	Status maelstrom.StatusCommand `cmd:"" group:"cluster" help:"Show the members of a cluster, and what is wrong with them." exit:"0 healthy, 1 something is wrong, 2 not compared (with --compare), 254 bad arguments"`
@@ -63,8 +63,8 @@ func newParser(c *commands) *kong.Kong {
 }
 
 func main() {
-	if workbench.IsMaelstrom(os.Args[0]) {
-		workbench.MaelstromMain(os.Args[1:])
+	if bench.IsMaelstrom(os.Args[0]) {
+		bench.MaelstromMain(os.Args[1:])
 		return
 	}
 	cli.Run(newParser(&commands{}))

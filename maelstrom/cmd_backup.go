@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"maelraft/maelstrom/cli"
-	"maelraft/maelstrom/internal/base/printable"
+	"maelraft/internal/base/cli"
+	"maelraft/internal/base/printable"
 	"maelraft/maelstrom/internal/node/backup"
 	"maelraft/maelstrom/transport"
 	"maelraft/raft/wal"

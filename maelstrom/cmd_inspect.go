@@ -7,8 +7,8 @@ import (
 	"io"
 	"os"
 
-	"maelraft/maelstrom/internal/base/datadir"
-	"maelraft/maelstrom/internal/base/printable"
+	"maelraft/internal/base/datadir"
+	"maelraft/internal/base/printable"
 	"maelraft/maelstrom/internal/node/builtin"
 	"maelraft/maelstrom/internal/server/mesh"
 	"maelraft/raft/wal"

@@ -7,9 +7,9 @@ import (
 	"path/filepath"
 	"strings"
 
-	"maelraft/maelstrom/cli"
+	"maelraft/internal/base/cli"
+	"maelraft/internal/base/naming"
 	"maelraft/maelstrom/internal/backend"
-	"maelraft/maelstrom/internal/base/naming"
 	"maelraft/maelstrom/internal/operator/admin"
 	"maelraft/maelstrom/transport"
 )

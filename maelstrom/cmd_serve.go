@@ -6,7 +6,7 @@ import (
 	"strings"
 	"syscall"
 
-	"maelraft/maelstrom/cli"
+	"maelraft/internal/base/cli"
 	"maelraft/maelstrom/transport"
 )
 

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"os"
 
-	"maelraft/maelstrom/cli"
+	"maelraft/internal/base/cli"
 	"maelraft/maelstrom/transport"
 )
 

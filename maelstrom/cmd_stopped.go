@@ -7,8 +7,8 @@ import (
 	"log/slog"
 	"os"
 
-	"maelraft/maelstrom/internal/base/naming"
-	"maelraft/maelstrom/internal/base/printable"
+	"maelraft/internal/base/naming"
+	"maelraft/internal/base/printable"
 	"maelraft/maelstrom/internal/node/builtin"
 	"maelraft/maelstrom/internal/server/mesh"
 	"maelraft/raft"

@@ -9,7 +9,7 @@ import (
 
 	"github.com/alecthomas/kong"
 
-	"maelraft/maelstrom/cli"
+	"maelraft/internal/base/cli"
 	"maelraft/maelstrom/service"
 	"maelraft/maelstrom/transport"
 )

@@ -1,7 +1,7 @@
 package maelstrom
 
 import (
-	"maelraft/maelstrom/cli"
+	"maelraft/internal/base/cli"
 	"maelraft/maelstrom/internal/node/builtin"
 )
 

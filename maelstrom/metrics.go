@@ -7,8 +7,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
 
+	"maelraft/internal/base/jsonl"
 	"maelraft/maelstrom/internal/backend"
-	"maelraft/maelstrom/internal/base/jsonl"
 	"maelraft/maelstrom/internal/node/overlay"
 	"maelraft/maelstrom/internal/server/limits"
 	"maelraft/maelstrom/internal/server/monitor"

@@ -6,9 +6,9 @@ import (
 	"path/filepath"
 	"strings"
 
-	"maelraft/maelstrom/cli"
-	"maelraft/maelstrom/internal/base/datadir"
-	"maelraft/maelstrom/internal/base/naming"
+	"maelraft/internal/base/cli"
+	"maelraft/internal/base/datadir"
+	"maelraft/internal/base/naming"
 	"maelraft/maelstrom/internal/node/builtin"
 	"maelraft/maelstrom/transport"
 	"maelraft/raft"

@@ -13,11 +13,11 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"maelraft/maelstrom/cli"
+	"maelraft/internal/base/cli"
+	"maelraft/internal/base/logs"
 	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/backend/drops"
 	"maelraft/maelstrom/internal/node/builtin"
-	"maelraft/maelstrom/logs"
 	"maelraft/maelstrom/service"
 	"maelraft/maelstrom/transport"
 	"maelraft/raft/wal"

@@ -14,12 +14,12 @@ import (
 	"testing/synctest"
 	"time"
 
+	"maelraft/internal/base/datadir"
+	"maelraft/internal/simfs"
 	"maelraft/maelstrom/internal/backend"
-	"maelraft/maelstrom/internal/base/datadir"
 	"maelraft/maelstrom/internal/server/mesh"
 	"maelraft/raft"
 	"maelraft/raft/wal"
-	"maelraft/raft/wal/simfs"
 )
 
 // A node without a data directory has its log only once, in Raft.

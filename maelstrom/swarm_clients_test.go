@@ -9,7 +9,7 @@ import (
 
 	"github.com/anishathalye/porcupine"
 
-	"maelraft/maelstrom/internal/base/jsonl"
+	"maelraft/internal/base/jsonl"
 )
 
 // Maelstrom's error codes, as call returns them.

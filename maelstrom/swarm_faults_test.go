@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"maelraft/internal/simfs"
 	"maelraft/maelstrom/internal/backend"
-	"maelraft/raft/wal/simfs"
 )
 
 // swarmFault is a fault of the cluster or of one node. Its function returns when it is over.

@@ -11,13 +11,13 @@ import (
 	"sync/atomic"
 	"time"
 
+	"maelraft/internal/base/jsonl"
+	"maelraft/internal/simfs"
 	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/backend/drops"
-	"maelraft/maelstrom/internal/base/jsonl"
 	"maelraft/maelstrom/internal/node/overlay"
 	"maelraft/maelstrom/internal/stdio"
 	"maelraft/raft"
-	"maelraft/raft/wal/simfs"
 )
 
 // swarmProcess is one run of a node. It is also the node's stdin and stdout.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/tidwall/gjson"
 
-	"maelraft/maelstrom/internal/base/jsonl"
+	"maelraft/internal/base/jsonl"
 )
 
 // reencode parses a message and writes it again, as the official Maelstrom does: the envelope gets

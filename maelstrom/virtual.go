@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"maelraft/maelstrom/internal/base/datadir"
+	"maelraft/internal/base/datadir"
 	"maelraft/maelstrom/internal/node"
 	"maelraft/maelstrom/internal/node/turns"
 	"maelraft/raft"

@@ -7,7 +7,7 @@ builds:
     goarch: [amd64, arm64]
     env: [CGO_ENABLED=0]
     flags: [-trimpath]
-    ldflags: ["-s -w -X maelraft/maelstrom/internal/base/version.stamp={{ .Version }}"]
+    ldflags: ["-s -w -X maelraft/internal/base/version.stamp={{ .Version }}"]
     mod_timestamp: "{{ .CommitTimestamp }}"
 
 archives:

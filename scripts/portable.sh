@@ -67,7 +67,7 @@ if ((${#packages[@]} == 0)); then
 		{
 			comm -3 "$work/linux" "$work/darwin" | tr -d '\t' | xargs -d '\n' dirname
 			go list -f '{{.Dir}}{{range .Imports}} {{.}}{{end}} ' ./... |
-				sed -n 's| .*maelraft/maelstrom/internal/base/proc .*||p'
+				sed -n 's| .*maelraft/internal/base/proc .*||p'
 		} | sort -u
 	)
 fi

@@ -126,7 +126,7 @@ func complexity(d *ast.FuncDecl) int {
 
 // Git for Windows converts line ends by default, and a starter with CRLF cannot run.
 func TestCheckoutKeepsTheLineEnds(t *testing.T) {
-	const starter = "../maelstrom/workbench/internal/starter/sources/python/node.py"
+	const starter = "../internal/bench/raft/starter/sources/python/node.py"
 	git := exec.Command("git", "-c", "core.autocrlf=true", "cat-file", "--filters", "HEAD:"+starter)
 	text, err := git.Output()
 	if err != nil {

@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 	"reflect"
 
-	"maelraft/maelstrom/internal/base/strict"
+	"maelraft/internal/base/strict"
 )
 
 // Unmarshal is json.Unmarshal of the body, for a Service.Decode. It fails if the request sets a

@@ -12,9 +12,9 @@ import (
 	"strings"
 	"time"
 
-	"maelraft/maelstrom/internal/base/naming"
-	"maelraft/maelstrom/internal/base/repeats"
-	"maelraft/maelstrom/internal/base/sockets"
+	"maelraft/internal/base/naming"
+	"maelraft/internal/base/repeats"
+	"maelraft/internal/base/sockets"
 	"maelraft/maelstrom/internal/server/mesh"
 )
 

@@ -9,8 +9,8 @@ import (
 	"sync"
 	"time"
 
+	"maelraft/internal/base/jsonl"
 	"maelraft/maelstrom/internal/backend"
-	"maelraft/maelstrom/internal/base/jsonl"
 	"maelraft/maelstrom/internal/server/mesh"
 )
 

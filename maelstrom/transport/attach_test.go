@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
-	"maelraft/maelstrom/internal/base/bounded"
-	"maelraft/maelstrom/internal/base/jsonl"
-	"maelraft/maelstrom/internal/base/sockets"
+	"maelraft/internal/base/bounded"
+	"maelraft/internal/base/jsonl"
+	"maelraft/internal/base/sockets"
 	"maelraft/maelstrom/internal/server/mesh"
 )
 

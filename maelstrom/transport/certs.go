@@ -19,8 +19,8 @@ import (
 	"strings"
 	"time"
 
-	"maelraft/maelstrom/internal/base/naming"
-	"maelraft/maelstrom/internal/base/sockets"
+	"maelraft/internal/base/naming"
+	"maelraft/internal/base/sockets"
 )
 
 // authorityKeyFile has the key of the authority, which stays on the machine where it was made.

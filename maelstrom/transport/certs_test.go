@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"maelraft/maelstrom/internal/base/sockets"
+	"maelraft/internal/base/sockets"
 )
 
 // Apple's TLS clients reject a server whose certificate is valid for more than 825 days.

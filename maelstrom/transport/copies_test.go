@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"maelraft/internal/base/datadir"
 	"maelraft/maelstrom/internal/backend"
-	"maelraft/maelstrom/internal/base/datadir"
 	"maelraft/maelstrom/internal/server/mesh"
 	"maelraft/raft"
 )

@@ -8,8 +8,8 @@ import (
 	"path/filepath"
 	"slices"
 
+	"maelraft/internal/base/datadir"
 	"maelraft/maelstrom/internal/backend"
-	"maelraft/maelstrom/internal/base/datadir"
 	"maelraft/maelstrom/internal/server/join"
 	"maelraft/maelstrom/internal/server/mesh"
 )

@@ -11,9 +11,9 @@ import (
 	"testing"
 	"time"
 
+	"maelraft/internal/base/datadir"
 	"maelraft/internal/short"
 	"maelraft/maelstrom/internal/backend"
-	"maelraft/maelstrom/internal/base/datadir"
 	"maelraft/raft"
 	"maelraft/raft/driver"
 )

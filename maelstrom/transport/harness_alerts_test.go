@@ -22,9 +22,9 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"maelraft/internal/base/sockets"
 	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/backend/drops"
-	"maelraft/maelstrom/internal/base/sockets"
 	"maelraft/maelstrom/internal/node"
 	"maelraft/maelstrom/internal/node/overlay"
 	"maelraft/maelstrom/service"

@@ -15,10 +15,10 @@ import (
 	"testing/synctest"
 	"time"
 
+	"maelraft/internal/base/bounded"
+	"maelraft/internal/base/jsonl"
+	"maelraft/internal/base/sockets"
 	"maelraft/maelstrom/internal/backend"
-	"maelraft/maelstrom/internal/base/bounded"
-	"maelraft/maelstrom/internal/base/jsonl"
-	"maelraft/maelstrom/internal/base/sockets"
 	"maelraft/maelstrom/internal/server/httpapi"
 	"maelraft/maelstrom/internal/server/mesh"
 )

@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"maelraft/maelstrom/internal/base/sockets"
+	"maelraft/internal/base/sockets"
 )
 
 // fakeNetwork connects machines in memory, so that time can be virtual.

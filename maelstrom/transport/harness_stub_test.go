@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"maelraft/internal/base/jsonl"
 	"maelraft/maelstrom/internal/backend"
-	"maelraft/maelstrom/internal/base/jsonl"
 	"maelraft/maelstrom/internal/server/mesh"
 )
 

@@ -11,9 +11,9 @@ import (
 	"sync"
 	"syscall"
 
+	"maelraft/internal/base/printable"
+	"maelraft/internal/base/sockets"
 	"maelraft/maelstrom/internal/backend"
-	"maelraft/maelstrom/internal/base/printable"
-	"maelraft/maelstrom/internal/base/sockets"
 	"maelraft/maelstrom/internal/operator/health"
 )
 

@@ -17,10 +17,10 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"maelraft/internal/base/bounded"
+	"maelraft/internal/base/naming"
+	"maelraft/internal/base/sockets"
 	"maelraft/maelstrom/internal/backend"
-	"maelraft/maelstrom/internal/base/bounded"
-	"maelraft/maelstrom/internal/base/naming"
-	"maelraft/maelstrom/internal/base/sockets"
 	"maelraft/maelstrom/internal/server/httpapi"
 )
 

@@ -12,8 +12,8 @@ import (
 	"sync/atomic"
 	"syscall"
 
+	"maelraft/internal/base/datadir"
 	"maelraft/maelstrom/internal/backend"
-	"maelraft/maelstrom/internal/base/datadir"
 	"maelraft/maelstrom/internal/server/join"
 )
 

@@ -11,8 +11,8 @@ import (
 	"sync"
 	"time"
 
+	"maelraft/internal/base/sockets"
 	"maelraft/maelstrom/internal/backend"
-	"maelraft/maelstrom/internal/base/sockets"
 	"maelraft/maelstrom/internal/server/mesh"
 )
 

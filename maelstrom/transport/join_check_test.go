@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"maelraft/maelstrom/internal/base/datadir"
+	"maelraft/internal/base/datadir"
 	"maelraft/maelstrom/internal/server/mesh"
 )
 

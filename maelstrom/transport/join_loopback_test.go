@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"maelraft/maelstrom/internal/base/sockets"
+	"maelraft/internal/base/sockets"
 )
 
 // otherMachine is reserved for documentation, so no machine has it.

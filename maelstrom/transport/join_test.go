@@ -15,8 +15,8 @@ import (
 	"testing"
 	"time"
 
+	"maelraft/internal/base/sockets"
 	"maelraft/maelstrom/internal/backend"
-	"maelraft/maelstrom/internal/base/sockets"
 	"maelraft/maelstrom/internal/server/join"
 )
 

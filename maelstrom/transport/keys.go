@@ -6,7 +6,7 @@ import (
 	"math/rand/v2"
 	"strconv"
 
-	"maelraft/maelstrom/internal/base/jsonl"
+	"maelraft/internal/base/jsonl"
 )
 
 // Every test numbers its keys from 0. In the cluster, its keys get the number of the test as a

@@ -14,8 +14,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"maelraft/internal/base/bounded"
 	"maelraft/maelstrom/internal/backend"
-	"maelraft/maelstrom/internal/base/bounded"
 	"maelraft/maelstrom/internal/server/httpapi"
 	"maelraft/maelstrom/internal/server/mesh"
 )

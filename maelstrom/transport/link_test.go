@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"maelraft/maelstrom/internal/base/sockets"
+	"maelraft/internal/base/sockets"
 	"maelraft/maelstrom/internal/server/mesh"
 )
 

@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"maelraft/internal/base/sockets"
 	"maelraft/maelstrom/internal/backend"
-	"maelraft/maelstrom/internal/base/sockets"
 	"maelraft/maelstrom/internal/server/mesh"
 )
 

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"net"
 
-	"maelraft/maelstrom/internal/base/sockets"
+	"maelraft/internal/base/sockets"
 )
 
 // explainListen adds the remedy to the error of a node whose machine lacks the address to listen

@@ -8,7 +8,7 @@ import (
 	"syscall"
 	"testing"
 
-	"maelraft/maelstrom/internal/base/sockets"
+	"maelraft/internal/base/sockets"
 )
 
 func TestServeExplainsForeignAddress(t *testing.T) {

@@ -15,9 +15,9 @@ import (
 	"sync"
 	"time"
 
+	"maelraft/internal/base/sockets"
 	"maelraft/internal/durable"
 	"maelraft/maelstrom/internal/backend"
-	"maelraft/maelstrom/internal/base/sockets"
 	"maelraft/maelstrom/internal/server/mesh"
 )
 

@@ -7,7 +7,7 @@ import (
 	"net"
 	"syscall"
 
-	"maelraft/maelstrom/internal/base/sockets"
+	"maelraft/internal/base/sockets"
 )
 
 // explainLoopback adds the cause and the remedy to the errors of a node that listens on a loopback

@@ -10,10 +10,10 @@ import (
 	"strings"
 	"time"
 
-	"maelraft/maelstrom/internal/base/datadir"
-	"maelraft/maelstrom/internal/base/naming"
-	"maelraft/maelstrom/internal/base/proc"
-	"maelraft/maelstrom/internal/base/sockets"
+	"maelraft/internal/base/datadir"
+	"maelraft/internal/base/naming"
+	"maelraft/internal/base/proc"
+	"maelraft/internal/base/sockets"
 	"maelraft/maelstrom/internal/server/monitor"
 )
 

@@ -6,8 +6,8 @@ import (
 	"path/filepath"
 	"sync"
 
-	"maelraft/maelstrom/internal/base/printable"
-	"maelraft/maelstrom/internal/base/proc"
+	"maelraft/internal/base/printable"
+	"maelraft/internal/base/proc"
 )
 
 // Program returns a Node that runs a program in the current directory. When the program or this

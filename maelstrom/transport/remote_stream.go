@@ -12,8 +12,8 @@ import (
 	"sync"
 	"time"
 
-	"maelraft/maelstrom/internal/base/bounded"
-	"maelraft/maelstrom/internal/base/jsonl"
+	"maelraft/internal/base/bounded"
+	"maelraft/internal/base/jsonl"
 	"maelraft/maelstrom/internal/server/httpapi"
 	"maelraft/maelstrom/internal/server/mesh"
 )

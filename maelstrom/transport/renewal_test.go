@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"maelraft/maelstrom/internal/base/sockets"
+	"maelraft/internal/base/sockets"
 )
 
 // presented returns the certificate that a client of a directory gets from n1 under a host name.

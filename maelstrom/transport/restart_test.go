@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"maelraft/maelstrom/internal/base/sockets"
+	"maelraft/internal/base/sockets"
 )
 
 // wantRestart checks what status and the metrics say about a restart of n1. An empty problem says

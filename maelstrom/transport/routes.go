@@ -12,8 +12,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
 
-	"maelraft/maelstrom/internal/base/sockets"
-	"maelraft/maelstrom/internal/base/version"
+	"maelraft/internal/base/sockets"
+	"maelraft/internal/base/version"
 	"maelraft/maelstrom/internal/server/httpapi"
 	"maelraft/maelstrom/internal/server/mesh"
 )

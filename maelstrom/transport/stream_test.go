@@ -12,9 +12,9 @@ import (
 	"testing/synctest"
 	"time"
 
+	"maelraft/internal/base/bounded"
 	"maelraft/internal/short"
 	"maelraft/maelstrom/internal/backend"
-	"maelraft/maelstrom/internal/base/bounded"
 	"maelraft/maelstrom/internal/server/httpapi"
 )
 

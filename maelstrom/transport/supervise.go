@@ -8,7 +8,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"maelraft/maelstrom/internal/base/sockets"
+	"maelraft/internal/base/sockets"
 )
 
 // failureInterval is the time between the checks of --exit-on-failure.

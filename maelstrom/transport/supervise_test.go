@@ -16,8 +16,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"maelraft/internal/base/sockets"
 	"maelraft/maelstrom/internal/backend"
-	"maelraft/maelstrom/internal/base/sockets"
 )
 
 func must(t *testing.T, err error) {

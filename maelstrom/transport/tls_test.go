@@ -14,7 +14,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"maelraft/maelstrom/internal/base/sockets"
+	"maelraft/internal/base/sockets"
 )
 
 // certify makes certificates in a directory. In these tests a node's name is its address, too.

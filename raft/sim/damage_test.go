@@ -7,9 +7,9 @@ import (
 	"math/rand/v2"
 	"slices"
 
+	"maelraft/internal/simfs"
 	"maelraft/raft"
 	"maelraft/raft/sim"
-	"maelraft/raft/wal/simfs"
 )
 
 // harm is a kind of damage to a file.

@@ -10,10 +10,10 @@ import (
 	"time"
 
 	"maelraft/internal/short"
+	"maelraft/internal/simfs"
 	"maelraft/raft"
 	"maelraft/raft/sim"
 	"maelraft/raft/wal"
-	"maelraft/raft/wal/simfs"
 )
 
 // files is a sim.Disk that runs the real storage, raft/wal, on a simulated file system. It can

@@ -11,10 +11,10 @@ import (
 	"strings"
 	"testing"
 
+	"maelraft/internal/simfs"
 	"maelraft/raft"
 	"maelraft/raft/driver"
 	"maelraft/raft/wal"
-	"maelraft/raft/wal/simfs"
 )
 
 // realDir returns a real directory, and an open storage in it.

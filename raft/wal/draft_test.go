@@ -7,9 +7,9 @@ import (
 	"slices"
 	"testing"
 
+	"maelraft/internal/simfs"
 	"maelraft/raft"
 	"maelraft/raft/wal"
-	"maelraft/raft/wal/simfs"
 )
 
 // inBytes is a raft.StoredState of another kind of storage.

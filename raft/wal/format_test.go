@@ -12,9 +12,9 @@ import (
 	"strings"
 	"testing"
 
+	"maelraft/internal/simfs"
 	"maelraft/raft"
 	"maelraft/raft/wal"
-	"maelraft/raft/wal/simfs"
 )
 
 // The bodies of records, as FORMAT.md specifies them.

@@ -10,10 +10,10 @@ import (
 	"sync"
 	"testing"
 
+	"maelraft/internal/simfs"
 	"maelraft/raft"
 	"maelraft/raft/core"
 	"maelraft/raft/wal"
-	"maelraft/raft/wal/simfs"
 )
 
 // viewOnly is a read-only directory. Every other method calls a nil FS and panics.

@@ -12,11 +12,11 @@ import (
 	"testing"
 
 	"maelraft/internal/short"
+	"maelraft/internal/simfs"
 	"maelraft/raft"
 	"maelraft/raft/core"
 	"maelraft/raft/session"
 	"maelraft/raft/wal"
-	"maelraft/raft/wal/simfs"
 )
 
 // forEachOldFormat runs a test on the script's directory in each released format, with the state

@@ -9,9 +9,9 @@ import (
 	"strings"
 	"testing"
 
+	"maelraft/internal/simfs"
 	"maelraft/raft"
 	"maelraft/raft/wal"
-	"maelraft/raft/wal/simfs"
 )
 
 func TestDirectoryOfAnotherNodeIsRefused(t *testing.T) {

@@ -14,12 +14,12 @@ import (
 	"pgregory.net/rapid"
 
 	"maelraft/internal/short"
+	"maelraft/internal/simfs"
 	"maelraft/internal/testseed"
 	"maelraft/raft"
 	"maelraft/raft/core"
 	"maelraft/raft/driver"
 	"maelraft/raft/wal"
-	"maelraft/raft/wal/simfs"
 )
 
 // TestLikeMemory: after a reopen at any time, or a power cut directly after a sync, the storage has

@@ -9,9 +9,9 @@ import (
 	"strings"
 	"testing"
 
+	"maelraft/internal/simfs"
 	"maelraft/raft"
 	"maelraft/raft/wal"
-	"maelraft/raft/wal/simfs"
 )
 
 // salvage salvages a directory that cannot be changed, with the snapshot's state in memory.

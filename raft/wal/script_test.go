@@ -8,11 +8,11 @@ import (
 	"strings"
 	"testing"
 
+	"maelraft/internal/simfs"
 	"maelraft/raft"
 	"maelraft/raft/core"
 	"maelraft/raft/driver"
 	"maelraft/raft/wal"
-	"maelraft/raft/wal/simfs"
 )
 
 type update = raft.Update

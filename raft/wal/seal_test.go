@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"maelraft/internal/simfs"
 	"maelraft/raft/wal"
-	"maelraft/raft/wal/simfs"
 )
 
 // wantAllSealed checks that the loss of a log's last record is refused, even if either seal is

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"testing"
 
+	"maelraft/internal/simfs"
 	"maelraft/raft"
 	"maelraft/raft/wal"
-	"maelraft/raft/wal/simfs"
 )
 
 // appendOnly is a directory whose files cannot be overwritten.

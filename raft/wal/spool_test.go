@@ -12,10 +12,10 @@ import (
 	"testing"
 
 	"maelraft/internal/short"
+	"maelraft/internal/simfs"
 	"maelraft/raft"
 	"maelraft/raft/driver"
 	"maelraft/raft/wal"
-	"maelraft/raft/wal/simfs"
 )
 
 var _ driver.Spooler = (*wal.Storage)(nil)

@@ -13,10 +13,10 @@ import (
 	"testing"
 
 	"maelraft/internal/short"
+	"maelraft/internal/simfs"
 	"maelraft/raft"
 	"maelraft/raft/driver"
 	"maelraft/raft/wal"
-	"maelraft/raft/wal/simfs"
 )
 
 // counting is a directory that counts the bytes written to its files, and can block writes.

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
+	"maelraft/internal/simfs"
 	"maelraft/raft"
 	"maelraft/raft/wal"
-	"maelraft/raft/wal/simfs"
 )
 
 func TestChangedStateIsWrittenTwice(t *testing.T) {

@@ -13,10 +13,10 @@ import (
 	"testing"
 
 	"maelraft/internal/short"
+	"maelraft/internal/simfs"
 	"maelraft/raft"
 	"maelraft/raft/driver"
 	"maelraft/raft/wal"
-	"maelraft/raft/wal/simfs"
 )
 
 var (

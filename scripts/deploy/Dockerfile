@@ -14,7 +14,7 @@ COPY maelstrom maelstrom
 COPY raft raft
 ARG VERSION
 RUN mkdir -p /out/data && CGO_ENABLED=0 go build -trimpath \
-    -ldflags "-X maelraft/maelstrom/internal/base/version.stamp=${VERSION}" -o /out/maelraft .
+    -ldflags "-X maelraft/internal/base/version.stamp=${VERSION}" -o /out/maelraft .
 
 FROM scratch
 COPY --from=build /out/maelraft /usr/local/bin/maelraft

@@ -76,7 +76,7 @@ func buildProgram(t *testing.T) string {
 		t.Fatal(err)
 	}
 	bin := t.TempDir()
-	const stamp = "-ldflags=-X maelraft/maelstrom/internal/base/version.stamp=0123abcd"
+	const stamp = "-ldflags=-X maelraft/internal/base/version.stamp=0123abcd"
 	cmd := exec.Command("go", "build", stamp, "-o", bin, "maelraft")
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)

@@ -15,7 +15,7 @@ var codeReference = regexp.MustCompile(`"(\S+\.go): (\w+)"`)
 
 // The bench must not import raft/, so it names the functions in strings.
 func TestLessonsNameExistingFunctions(t *testing.T) {
-	lessons := readFile(t, root, "maelstrom/workbench/internal/course/lessons.go")
+	lessons := readFile(t, root, "internal/bench/raft/course/lessons.go")
 	references := codeReference.FindAllStringSubmatch(lessons, -1)
 	if len(references) == 0 {
 		t.Fatal("the lessons name no function")

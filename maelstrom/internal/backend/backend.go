@@ -6,7 +6,7 @@ package backend
 import (
 	"time"
 
-	"maelraft/maelstrom/internal/base/jsonl"
+	"maelraft/internal/base/jsonl"
 )
 
 // Limits that every front end enforces, in bytes.

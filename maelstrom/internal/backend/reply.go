@@ -8,7 +8,7 @@ import (
 
 	official "github.com/jepsen-io/maelstrom/demo/go"
 
-	"maelraft/maelstrom/internal/base/jsonl"
+	"maelraft/internal/base/jsonl"
 )
 
 // Reply is the body of a reply, without its in_reply_to. A large value in it is shared with the

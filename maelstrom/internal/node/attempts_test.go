@@ -7,8 +7,8 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"maelraft/internal/base/bounded"
 	"maelraft/maelstrom/internal/backend"
-	"maelraft/maelstrom/internal/base/bounded"
 	"maelraft/raft"
 )
 

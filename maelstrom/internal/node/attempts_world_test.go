@@ -11,9 +11,9 @@ import (
 	"testing/synctest"
 	"time"
 
+	"maelraft/internal/base/jsonl"
 	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/backend/drops"
-	"maelraft/maelstrom/internal/base/jsonl"
 	"maelraft/maelstrom/service"
 	"maelraft/raft"
 	"maelraft/raft/driver"

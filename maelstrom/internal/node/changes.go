@@ -9,10 +9,10 @@ import (
 
 	official "github.com/jepsen-io/maelstrom/demo/go"
 
+	"maelraft/internal/base/jsonl"
+	"maelraft/internal/base/naming"
+	"maelraft/internal/base/strict"
 	"maelraft/maelstrom/internal/backend"
-	"maelraft/maelstrom/internal/base/jsonl"
-	"maelraft/maelstrom/internal/base/naming"
-	"maelraft/maelstrom/internal/base/strict"
 	"maelraft/raft"
 )
 

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"maelraft/internal/base/jsonl"
 	"maelraft/maelstrom/internal/backend"
-	"maelraft/maelstrom/internal/base/jsonl"
 	"maelraft/maelstrom/service"
 	"maelraft/raft"
 	"maelraft/raft/driver"

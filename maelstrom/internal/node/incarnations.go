@@ -3,8 +3,8 @@ package node
 import (
 	"cmp"
 
+	"maelraft/internal/base/jsonl"
 	"maelraft/maelstrom/internal/backend/drops"
-	"maelraft/maelstrom/internal/base/jsonl"
 	"maelraft/raft"
 )
 

@@ -7,10 +7,10 @@ import (
 	"sync"
 	"time"
 
+	"maelraft/internal/base/bounded"
+	"maelraft/internal/base/jsonl"
 	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/backend/drops"
-	"maelraft/maelstrom/internal/base/bounded"
-	"maelraft/maelstrom/internal/base/jsonl"
 	"maelraft/raft"
 )
 

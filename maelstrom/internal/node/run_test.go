@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"maelraft/maelstrom/internal/base/jsonl"
+	"maelraft/internal/base/jsonl"
 	"maelraft/raft"
 )
 

@@ -3,9 +3,9 @@ package node
 import (
 	"errors"
 
+	"maelraft/internal/base/jsonl"
 	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/backend/drops"
-	"maelraft/maelstrom/internal/base/jsonl"
 	"maelraft/raft"
 	"maelraft/raft/driver"
 )

@@ -3,8 +3,8 @@ package node
 import (
 	"time"
 
+	"maelraft/internal/base/sockets"
 	"maelraft/maelstrom/internal/backend"
-	"maelraft/maelstrom/internal/base/sockets"
 	"maelraft/raft"
 )
 

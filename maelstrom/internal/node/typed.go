@@ -6,8 +6,8 @@ import (
 	"maps"
 	"reflect"
 
+	"maelraft/internal/base/jsonl"
 	"maelraft/internal/utf8json"
-	"maelraft/maelstrom/internal/base/jsonl"
 	"maelraft/maelstrom/service"
 	"maelraft/raft/driver"
 	"maelraft/raft/session"

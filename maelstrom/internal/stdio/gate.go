@@ -12,9 +12,9 @@ import (
 
 	maelstrom "github.com/jepsen-io/maelstrom/demo/go"
 
+	"maelraft/internal/base/jsonl"
 	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/backend/drops"
-	"maelraft/maelstrom/internal/base/jsonl"
 )
 
 // maxLine is the length in bytes of the longest line that the node reads. It leaves room for what

@@ -9,7 +9,7 @@ import (
 
 	official "github.com/jepsen-io/maelstrom/demo/go"
 
-	"maelraft/maelstrom/internal/base/jsonl"
+	"maelraft/internal/base/jsonl"
 )
 
 // FuzzRunCanRead gives the real Run every line that the gate would pass to it. Run must not fail,

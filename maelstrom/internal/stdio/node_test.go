@@ -13,10 +13,10 @@ import (
 	"testing/synctest"
 	"time"
 
+	"maelraft/internal/base/bounded"
+	"maelraft/internal/base/jsonl"
 	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/backend/drops"
-	"maelraft/maelstrom/internal/base/bounded"
-	"maelraft/maelstrom/internal/base/jsonl"
 )
 
 // fakeNode is a backend.Backend that records its input, and replies when the test tells it to.

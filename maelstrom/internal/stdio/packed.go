@@ -5,8 +5,8 @@ import (
 	"encoding/base64"
 	"fmt"
 
+	"maelraft/internal/base/jsonl"
 	"maelraft/maelstrom/internal/backend"
-	"maelraft/maelstrom/internal/base/jsonl"
 )
 
 // Send escapes <, >, &, U+2028 and U+2029 as six bytes each. That would change the bytes of a

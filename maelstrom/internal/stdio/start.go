@@ -4,8 +4,8 @@ import (
 	"strconv"
 	"strings"
 
+	"maelraft/internal/base/jsonl"
 	"maelraft/maelstrom/internal/backend"
-	"maelraft/maelstrom/internal/base/jsonl"
 )
 
 // classifyStart tells from its init whether one of n nodes has run before in this test.

@@ -3,8 +3,8 @@ package stdio
 import (
 	"testing"
 
+	"maelraft/internal/base/jsonl"
 	"maelraft/maelstrom/internal/backend"
-	"maelraft/maelstrom/internal/base/jsonl"
 )
 
 func TestClassifyStart(t *testing.T) {

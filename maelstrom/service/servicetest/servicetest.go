@@ -8,8 +8,8 @@ import (
 	"fmt"
 	"testing"
 
+	"maelraft/internal/base/jsonl"
 	"maelraft/internal/machinecheck"
-	"maelraft/maelstrom/internal/base/jsonl"
 	"maelraft/maelstrom/internal/node"
 	"maelraft/maelstrom/service"
 )

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"maelraft/maelstrom/workbench/faults"
-	"maelraft/maelstrom/workbench/network"
+	"maelraft/internal/bench/cluster/network"
+	"maelraft/internal/bench/faults"
 )
 
 // A drawn scenario measures its length, its rate and the interval of its faults in timeouts of its

@@ -6,9 +6,9 @@ import (
 	"path/filepath"
 	"time"
 
+	"maelraft/internal/bench/cluster/process"
+	"maelraft/internal/bench/cluster/protocol"
 	"maelraft/maelstrom"
-	"maelraft/maelstrom/workbench/process"
-	"maelraft/maelstrom/workbench/protocol"
 	"maelraft/scripts/measure/etcd-raft-node/peer"
 )
 

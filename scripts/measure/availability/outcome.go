@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"maelraft/maelstrom/workbench/history"
+	"maelraft/internal/bench/history"
 )
 
 // never is the time of an event that did not happen. It sorts after every other time.

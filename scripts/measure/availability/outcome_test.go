@@ -7,10 +7,10 @@ import (
 	"testing"
 	"time"
 
-	"maelraft/maelstrom/workbench/faults"
-	"maelraft/maelstrom/workbench/history"
-	"maelraft/maelstrom/workbench/network"
-	"maelraft/maelstrom/workbench/protocol"
+	"maelraft/internal/bench/cluster/network"
+	"maelraft/internal/bench/cluster/protocol"
+	"maelraft/internal/bench/faults"
+	"maelraft/internal/bench/history"
 )
 
 var three, five = protocol.Names(3), protocol.Names(5)

@@ -5,7 +5,7 @@ import (
 	"io"
 	"sync"
 
-	"maelraft/maelstrom/workbench/process"
+	"maelraft/internal/bench/cluster/process"
 )
 
 // nodeFunc is a node that runs in this process.

@@ -6,17 +6,17 @@ import (
 	"sync"
 	"time"
 
-	"maelraft/maelstrom/workbench/checker"
-	"maelraft/maelstrom/workbench/clock"
-	"maelraft/maelstrom/workbench/faults"
-	"maelraft/maelstrom/workbench/history"
-	"maelraft/maelstrom/workbench/load"
-	"maelraft/maelstrom/workbench/members"
-	"maelraft/maelstrom/workbench/network"
-	"maelraft/maelstrom/workbench/process"
-	"maelraft/maelstrom/workbench/protocol"
-	"maelraft/maelstrom/workbench/workload"
-	"maelraft/maelstrom/workbench/workload/linkv"
+	"maelraft/internal/bench/checker"
+	"maelraft/internal/bench/cluster/clock"
+	"maelraft/internal/bench/cluster/load"
+	"maelraft/internal/bench/cluster/members"
+	"maelraft/internal/bench/cluster/network"
+	"maelraft/internal/bench/cluster/process"
+	"maelraft/internal/bench/cluster/protocol"
+	"maelraft/internal/bench/faults"
+	"maelraft/internal/bench/history"
+	"maelraft/internal/bench/workload"
+	"maelraft/internal/bench/workload/linkv"
 )
 
 // opsPerKey keeps the check short, although many writes have an unknown outcome.

@@ -8,7 +8,7 @@ import (
 	"testing/iotest"
 	"time"
 
-	"maelraft/maelstrom/workbench/faults"
+	"maelraft/internal/bench/faults"
 )
 
 func TestBothNodesFailOver(t *testing.T) {

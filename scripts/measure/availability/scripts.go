@@ -3,8 +3,8 @@ package availability
 import (
 	"time"
 
-	"maelraft/maelstrom/workbench/faults"
-	"maelraft/maelstrom/workbench/network"
+	"maelraft/internal/bench/cluster/network"
+	"maelraft/internal/bench/faults"
 )
 
 // The roles in a script. A test fails if another node leads when the fault strikes.

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"maelraft/maelstrom/workbench/faults"
-	"maelraft/maelstrom/workbench/network"
+	"maelraft/internal/bench/cluster/network"
+	"maelraft/internal/bench/faults"
 )
 
 // timeline says which nodes the faults of a test allowed to serve, and when.

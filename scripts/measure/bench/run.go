@@ -59,7 +59,7 @@ func test(node, seed int) (none testFigures, _ error) {
 
 // nodeArguments returns the arguments of maelraft test that select a contestant.
 func nodeArguments(node int) ([]string, error) {
-	// The settings go through env, so that the workbench keeps its own. Our node raises its
+	// The settings go through env, so that the bench keeps its own. Our node raises its
 	// collector's percentage to 400 by itself.
 	onThreads := func(n int, program string) []string {
 		threads := fmt.Sprint("GOMAXPROCS=", n)

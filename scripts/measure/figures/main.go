@@ -13,8 +13,8 @@ import (
 	"strconv"
 	"time"
 
-	"maelraft/maelstrom/workbench/history"
-	"maelraft/maelstrom/workbench/workload/linkv"
+	"maelraft/internal/bench/history"
+	"maelraft/internal/bench/workload/linkv"
 	"maelraft/scripts/internal/stats"
 )
 

@@ -23,9 +23,9 @@ func head(title string) string {
 }
 
 var packages = []string{
-	"./maelstrom/workbench/checker/counters", "./maelstrom/workbench/checker/registers",
-	"./maelstrom/workbench/checker/sets", "./maelstrom/workbench/workload/kafka",
-	"./maelstrom/workbench/workload/txn",
+	"./internal/bench/checker/counters", "./internal/bench/checker/registers",
+	"./internal/bench/checker/sets", "./internal/bench/workload/kafka",
+	"./internal/bench/workload/txn",
 }
 
 // row matches what oracletest.Compare logs.

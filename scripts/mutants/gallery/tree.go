@@ -32,7 +32,9 @@ type verdict struct {
 const caughtWord = "caught"
 
 // parts lists the files and directories that bugs change and their tests read.
-var parts = []string{"go.mod", "go.sum", "main.go", "internal", "raft", "kv", "maelstrom"}
+var parts = []string{
+	"go.mod", "go.sum", "main.go", "internal", "raft", "kv", "maelstrom", "docs/course/solutions",
+}
 
 func moduleRoot(ctx context.Context) (string, error) {
 	out, err := exec.CommandContext(ctx, "go", "list", "-m", "-f", "{{.Dir}}").Output()

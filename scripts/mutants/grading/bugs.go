@@ -1,6 +1,6 @@
 package main
 
-const pythonRaft = "maelstrom/workbench/testdata/raft/raft.py"
+const pythonRaft = "docs/course/solutions/raft.py"
 
 // plantedBug says how the bench must notice a bug. Only this program knows that.
 type plantedBug struct {

@@ -26,8 +26,8 @@ import (
 
 // judges has the packages that are mutated, each with the packages whose tests judge it.
 var judges = map[string][]string{
-	"raft/core":         {"raft/core", "raft", "raft/explore", "raft/sim"},
-	"raft":              {"raft", "raft/driver", "raft/explore", "raft/sim"},
+	"raft/core":         {"raft/core", "raft", "raft/internal/explore", "raft/sim"},
+	"raft":              {"raft", "raft/driver", "raft/internal/explore", "raft/sim"},
 	"raft/driver":       {"raft/driver", "raft/session", "raft/sim"},
 	"raft/wal":          {"raft/wal"},
 	"raft/session":      {"raft/session"},
@@ -48,9 +48,9 @@ var judges = map[string][]string{
 	judge: {judge},
 }
 
-const judge = "maelstrom/workbench/internal/judge"
+const judge = "internal/bench/judge"
 
-const checkers, workloads = "maelstrom/workbench/checker/", "maelstrom/workbench/workload/"
+const checkers, workloads = "internal/bench/checker/", "internal/bench/workload/"
 
 // mutatedFiles limits the mutants of a package to some of its files.
 var mutatedFiles = map[string][]string{

@@ -13,7 +13,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, Optional
 
-SOLUTIONS = Path("maelstrom/workbench/testdata/raft")
+SOLUTIONS = Path("docs/course/solutions")
 RAFT, SNAPSHOTS = "raft.py", "snapshots.py"
 
 STAGES = {

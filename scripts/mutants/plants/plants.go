@@ -1,22 +1,9 @@
-// Package plants applies the edits of plants.txt to the Raft in Python, which is beside that file
-// in maelstrom/workbench/testdata/raft. A plant is a bug or a correct variant. This package is for
-// maelraft's own use. The file has a block of lines for each, and blank lines between blocks:
-//
-//	refused-vote-resets-timer
-//	Is: Any RequestVote restarts the election timer, even one that is refused.
-//	Rule: no-leader
-//	Stage: raft-election
-//	=             self.vote_for(body["candidate_id"])
-//	-             self.reset_election_timer()
-//	+         self.reset_election_timer()
-//
-// Only a bug has "Rule:" and "Stage:". "Source:" is the address of a public report, and "From:"
-// names a plant that is applied first. An edit keeps its "=" lines, removes its "-" lines and adds
-// its "+" lines. Its "=" and "-" lines must occur exactly once, as consecutive whole lines. "@"
-// starts another edit.
+// Package plants applies the edits of plants.txt to the course's solution raft.py. A plant is a bug
+// or a correct variant. This package is for maelraft's own use.
 package plants
 
 import (
+	_ "embed"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -24,8 +11,11 @@ import (
 	"strings"
 )
 
-// Dir holds raft.py and plants.txt. It is relative to the root of the repository.
-const Dir = "maelstrom/workbench/testdata/raft"
+//go:embed plants.txt
+var list string
+
+// Dir holds raft.py. It is relative to the root of the repository.
+const Dir = "docs/course/solutions"
 
 // Plant is a changed copy of raft.py.
 type Plant struct {
@@ -49,11 +39,7 @@ func Load(dir string) ([]Plant, error) {
 	if err != nil {
 		return nil, err
 	}
-	text, err := os.ReadFile(filepath.Join(dir, "plants.txt"))
-	if err != nil {
-		return nil, err
-	}
-	return applyAll(string(text), string(original))
+	return applyAll(list, string(original))
 }
 
 // Find returns the plant with a name.

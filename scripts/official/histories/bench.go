@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"maelraft/maelstrom/workbench/checker"
+	"maelraft/internal/bench/checker"
 	"maelraft/scripts/internal/usage"
 )
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"maelraft/maelstrom/workbench"
+	"maelraft/internal/bench"
 )
 
 func TestBothCheckersAgreeOnGeneratedHistories(t *testing.T) {
@@ -22,8 +22,8 @@ func TestBothCheckersAgreeOnGeneratedHistories(t *testing.T) {
 			t.Fatal(err)
 		}
 		want := verdict(!r.stale)
-		got, err := workbench.Check(context.Background(),
-			workbench.CheckOptions{Files: []string{file}}, io.Discard)
+		got, err := bench.Check(context.Background(),
+			bench.CheckOptions{Files: []string{file}}, io.Discard)
 		if err != nil || got.Verdict != want {
 			t.Errorf("%v: maelraft says %s, %v", r, got.Verdict, err)
 		}

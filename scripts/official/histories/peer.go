@@ -12,7 +12,7 @@ import (
 
 	library "github.com/anishathalye/porcupine"
 
-	"maelraft/maelstrom/workbench/checker"
+	"maelraft/internal/bench/checker"
 )
 
 // peerMemory is the heap size at which the peer stops, so that it cannot exhaust the machine.

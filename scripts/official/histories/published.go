@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"maelraft/maelstrom/workbench/checker"
+	"maelraft/internal/bench/checker"
 )
 
 // published is a history with the verdict that its project expects.

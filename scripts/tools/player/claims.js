@@ -1,5 +1,5 @@
 // What each caption claims of its picture, by lesson and step. The captions are in
-// maelstrom/workbench/internal/course/lessons.go, and lessons.test.js runs these checks.
+// internal/bench/raft/course/lessons.go, and lessons.test.js runs these checks.
 
 import assert from 'node:assert/strict';
 

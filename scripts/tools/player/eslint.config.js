@@ -23,7 +23,7 @@ export default [
   },
   { files: ['scripts/tools/player/*.js'], languageOptions: { globals: globals.node } },
   {
-    files: ['maelstrom/workbench/internal/starter/sources/javascript/*.mjs'],
+    files: ['internal/bench/raft/starter/sources/javascript/*.mjs'],
     languageOptions: { globals: globals.node },
     rules: {
       'no-restricted-properties': 'off', // the starter has no markup, and writes to stdout

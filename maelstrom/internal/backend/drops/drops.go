@@ -9,7 +9,7 @@ import (
 
 	official "github.com/jepsen-io/maelstrom/demo/go"
 
-	"maelraft/maelstrom/internal/base/repeats"
+	"maelraft/internal/base/repeats"
 )
 
 // Reason is why a message was dropped. The values are the keys of "dropped" in status_ok.

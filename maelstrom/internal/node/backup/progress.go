@@ -6,8 +6,8 @@ import (
 	"os"
 	"time"
 
+	"maelraft/internal/base/printable"
 	"maelraft/internal/size"
-	"maelraft/maelstrom/internal/base/printable"
 )
 
 // progressInterval is the time between two updates of a progress line.

@@ -8,9 +8,9 @@ import (
 	"slices"
 	"strings"
 
-	"maelraft/maelstrom/internal/base/jsonl"
-	"maelraft/maelstrom/internal/base/strict"
-	"maelraft/maelstrom/internal/base/suggest"
+	"maelraft/internal/base/jsonl"
+	"maelraft/internal/base/strict"
+	"maelraft/internal/base/suggest"
 	"maelraft/maelstrom/internal/node"
 	"maelraft/maelstrom/service"
 )

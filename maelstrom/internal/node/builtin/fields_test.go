@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"maelraft/maelstrom/internal/base/jsonl"
+	"maelraft/internal/base/jsonl"
 )
 
 // refusal returns the error of a workload for a request, or "<nil>".

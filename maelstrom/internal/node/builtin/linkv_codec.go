@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strconv"
 
+	"maelraft/internal/base/jsonl"
 	"maelraft/kv"
-	"maelraft/maelstrom/internal/base/jsonl"
 	"maelraft/raft"
 	"maelraft/raft/session"
 )

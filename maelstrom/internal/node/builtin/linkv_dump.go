@@ -8,8 +8,8 @@ import (
 	"fmt"
 	"io"
 
+	"maelraft/internal/base/jsonl"
 	"maelraft/kv"
-	"maelraft/maelstrom/internal/base/jsonl"
 	"maelraft/maelstrom/internal/node"
 	"maelraft/maelstrom/service"
 	"maelraft/raft"

@@ -3,9 +3,9 @@ package builtin
 import (
 	"fmt"
 
+	"maelraft/internal/base/jsonl"
+	"maelraft/internal/base/strict"
 	"maelraft/kv"
-	"maelraft/maelstrom/internal/base/jsonl"
-	"maelraft/maelstrom/internal/base/strict"
 )
 
 // checkKVFields refuses a write of lin-kv that sets a field which its operation would ignore.

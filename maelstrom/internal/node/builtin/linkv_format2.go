@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"log/slog"
 
+	"maelraft/internal/base/jsonl"
 	"maelraft/kv"
 	"maelraft/maelstrom/internal/backend"
-	"maelraft/maelstrom/internal/base/jsonl"
 	"maelraft/raft/session"
 	"maelraft/raft/wal"
 )

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"testing"
 
-	"maelraft/maelstrom/internal/base/jsonl"
+	"maelraft/internal/base/jsonl"
 	"maelraft/maelstrom/service"
 	"maelraft/raft"
 )

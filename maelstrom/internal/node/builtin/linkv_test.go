@@ -9,9 +9,9 @@ import (
 	official "github.com/jepsen-io/maelstrom/demo/go"
 	"pgregory.net/rapid"
 
+	"maelraft/internal/base/jsonl"
 	"maelraft/internal/testseed"
 	"maelraft/kv"
-	"maelraft/maelstrom/internal/base/jsonl"
 	"maelraft/maelstrom/service"
 	"maelraft/raft"
 )

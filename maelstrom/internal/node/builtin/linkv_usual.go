@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"strconv"
 
+	"maelraft/internal/base/naming"
 	"maelraft/kv"
-	"maelraft/maelstrom/internal/base/naming"
 	"maelraft/raft"
 )
 

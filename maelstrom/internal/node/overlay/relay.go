@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"slices"
 
+	"maelraft/internal/base/jsonl"
 	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/backend/drops"
-	"maelraft/maelstrom/internal/base/jsonl"
 	"maelraft/raft/wire"
 )
 

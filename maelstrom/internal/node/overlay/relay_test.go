@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
+	"maelraft/internal/base/jsonl"
 	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/backend/drops"
-	"maelraft/maelstrom/internal/base/jsonl"
 )
 
 const vote = `{"type":"request_vote","term":1,"message":{"LastIndex":1.50,"x":"<"}}`

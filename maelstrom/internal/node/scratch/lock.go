@@ -6,8 +6,8 @@ import (
 	"os"
 	"time"
 
+	"maelraft/internal/base/testdir"
 	"maelraft/internal/flock"
-	"maelraft/maelstrom/internal/base/testdir"
 	"maelraft/raft/wal"
 )
 

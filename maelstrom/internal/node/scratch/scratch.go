@@ -15,7 +15,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"maelraft/maelstrom/internal/base/testdir"
+	"maelraft/internal/base/testdir"
 	"maelraft/raft"
 	"maelraft/raft/wal"
 )

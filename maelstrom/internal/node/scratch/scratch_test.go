@@ -11,7 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"maelraft/maelstrom/internal/base/testdir"
+	"maelraft/internal/base/testdir"
 	"maelraft/raft"
 	"maelraft/raft/wal"
 )

@@ -5,7 +5,7 @@ import (
 	"io"
 	"sync/atomic"
 
-	"maelraft/maelstrom/internal/base/jsonl"
+	"maelraft/internal/base/jsonl"
 )
 
 // Detector passes on the input of a node on the wall clock. If the first line is an init in virtual

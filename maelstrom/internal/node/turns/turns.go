@@ -14,8 +14,8 @@ import (
 	"strconv"
 	"time"
 
+	"maelraft/internal/base/jsonl"
 	"maelraft/maelstrom/internal/backend"
-	"maelraft/maelstrom/internal/base/jsonl"
 	"maelraft/maelstrom/internal/node"
 	"maelraft/raft/wire"
 )

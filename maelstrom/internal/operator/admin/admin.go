@@ -10,9 +10,9 @@ import (
 
 	official "github.com/jepsen-io/maelstrom/demo/go"
 
-	"maelraft/maelstrom/cli"
+	"maelraft/internal/base/cli"
+	"maelraft/internal/base/printable"
 	"maelraft/maelstrom/internal/backend"
-	"maelraft/maelstrom/internal/base/printable"
 )
 
 // The exit codes of a command that has reached a node.

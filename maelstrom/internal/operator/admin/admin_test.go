@@ -8,8 +8,8 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"maelraft/maelstrom/cli"
-	"maelraft/maelstrom/internal/base/printable"
+	"maelraft/internal/base/cli"
+	"maelraft/internal/base/printable"
 )
 
 const (

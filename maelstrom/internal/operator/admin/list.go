@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"maelraft/internal/base/printable"
 	"maelraft/maelstrom/internal/backend"
-	"maelraft/maelstrom/internal/base/printable"
 )
 
 // List prints the members as the node knows them.

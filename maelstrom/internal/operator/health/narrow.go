@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"slices"
 
+	"maelraft/internal/base/printable"
 	"maelraft/internal/size"
 	"maelraft/maelstrom/internal/backend"
-	"maelraft/maelstrom/internal/base/printable"
 )
 
 // narrowTable returns the table with fewer and shorter columns, and the versions and remarks below

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"maelraft/internal/base/printable"
 	"maelraft/maelstrom/internal/backend"
-	"maelraft/maelstrom/internal/base/printable"
 )
 
 // tableOn returns the table for a terminal of some width, or for a pipe if that is 0.

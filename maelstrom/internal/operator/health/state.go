@@ -6,9 +6,9 @@ import (
 	"strings"
 	"time"
 
+	"maelraft/internal/base/printable"
 	"maelraft/internal/size"
 	"maelraft/maelstrom/internal/backend"
-	"maelraft/maelstrom/internal/base/printable"
 )
 
 // This file judges the service's state: whether the members agree on it, can take a snapshot of

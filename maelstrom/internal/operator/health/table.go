@@ -9,10 +9,10 @@ import (
 	"slices"
 	"strings"
 
+	"maelraft/internal/base/printable"
+	"maelraft/internal/base/sockets"
 	"maelraft/internal/size"
 	"maelraft/maelstrom/internal/backend"
-	"maelraft/maelstrom/internal/base/printable"
-	"maelraft/maelstrom/internal/base/sockets"
 )
 
 // WriteTable writes a row for each node. The columns are those of "etcdctl endpoint status", with

@@ -3,7 +3,7 @@ package httpapi
 import (
 	"testing"
 
-	"maelraft/maelstrom/internal/base/naming"
+	"maelraft/internal/base/naming"
 )
 
 // Otherwise these clients would displace the named ones from the nodes' history.

@@ -4,7 +4,7 @@ import (
 	"net"
 	"net/http"
 
-	"maelraft/maelstrom/internal/base/sockets"
+	"maelraft/internal/base/sockets"
 )
 
 // refuseForeignPages refuses the requests that a browser sends for a foreign web page. Otherwise any

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"sync"
 
+	"maelraft/internal/base/jsonl"
+	"maelraft/internal/base/naming"
 	"maelraft/maelstrom/internal/backend"
-	"maelraft/maelstrom/internal/base/jsonl"
-	"maelraft/maelstrom/internal/base/naming"
 )
 
 var (

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"maelraft/maelstrom/internal/base/sockets"
+	"maelraft/internal/base/sockets"
 	"maelraft/maelstrom/internal/server/limits"
 )
 

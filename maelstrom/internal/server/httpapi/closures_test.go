@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"maelraft/maelstrom/internal/base/sockets"
+	"maelraft/internal/base/sockets"
 	"maelraft/maelstrom/internal/server/limits"
 )
 

@@ -9,7 +9,7 @@ import (
 	"runtime"
 	"sync"
 
-	"maelraft/maelstrom/internal/base/sockets"
+	"maelraft/internal/base/sockets"
 	"maelraft/maelstrom/internal/server/limits"
 )
 

@@ -10,8 +10,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/common/expfmt"
 
+	"maelraft/internal/base/naming"
 	"maelraft/maelstrom/internal/backend"
-	"maelraft/maelstrom/internal/base/naming"
 )
 
 // requestMetrics counts the requests of an Endpoint. Each label has a bounded set of values.

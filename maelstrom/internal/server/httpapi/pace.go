@@ -6,8 +6,8 @@ import (
 	"sync"
 	"time"
 
+	"maelraft/internal/base/bounded"
 	"maelraft/maelstrom/internal/backend"
-	"maelraft/maelstrom/internal/base/bounded"
 )
 
 // minRate is the pace, in bytes per second, at which the largest request takes BodyTimeout.

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"maelraft/maelstrom/internal/base/sockets"
+	"maelraft/internal/base/sockets"
 )
 
 // Python's urllib sends the whole request before it reads, and gives up if a write fails.

@@ -7,8 +7,8 @@ import (
 
 	official "github.com/jepsen-io/maelstrom/demo/go"
 
+	"maelraft/internal/base/jsonl"
 	"maelraft/maelstrom/internal/backend"
-	"maelraft/maelstrom/internal/base/jsonl"
 )
 
 // otherInFlight is not a definite error: the service may ignore the fields in which the two differ.

@@ -16,8 +16,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"maelraft/internal/base/sockets"
 	"maelraft/maelstrom/internal/backend"
-	"maelraft/maelstrom/internal/base/sockets"
 )
 
 // newTestServer returns a Server that is not listening yet.

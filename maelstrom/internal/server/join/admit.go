@@ -11,9 +11,9 @@ import (
 
 	official "github.com/jepsen-io/maelstrom/demo/go"
 
+	"maelraft/internal/base/naming"
+	"maelraft/internal/base/sockets"
 	"maelraft/maelstrom/internal/backend"
-	"maelraft/maelstrom/internal/base/naming"
-	"maelraft/maelstrom/internal/base/sockets"
 	"maelraft/maelstrom/internal/server/httpapi"
 )
 

@@ -13,8 +13,8 @@ import (
 	"net/http"
 	"time"
 
-	"maelraft/maelstrom/internal/base/repeats"
-	"maelraft/maelstrom/internal/base/sockets"
+	"maelraft/internal/base/repeats"
+	"maelraft/internal/base/sockets"
 )
 
 // retryInterval is the pause after all addresses have been tried.

@@ -12,8 +12,8 @@ import (
 	"strings"
 	"testing"
 
+	"maelraft/internal/base/datadir"
 	"maelraft/maelstrom/internal/backend"
-	"maelraft/maelstrom/internal/base/datadir"
 )
 
 const validRequest = `{"cluster":"test","name":"n2","incarnation":"00000000000000a7","address":"n2:1"}`

@@ -5,9 +5,9 @@ import (
 	"errors"
 	"time"
 
+	"maelraft/internal/base/repeats"
+	"maelraft/internal/base/sockets"
 	"maelraft/maelstrom/internal/backend"
-	"maelraft/maelstrom/internal/base/repeats"
-	"maelraft/maelstrom/internal/base/sockets"
 )
 
 const (

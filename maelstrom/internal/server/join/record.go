@@ -8,8 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 
+	"maelraft/internal/base/datadir"
 	"maelraft/maelstrom/internal/backend"
-	"maelraft/maelstrom/internal/base/datadir"
 )
 
 // RecordFile is in the data directory of a node that has joined a running cluster.

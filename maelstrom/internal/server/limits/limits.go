@@ -7,7 +7,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"maelraft/maelstrom/internal/base/repeats"
+	"maelraft/internal/base/repeats"
 )
 
 // Limit is a value of the label "limit", in the metric and in the log.

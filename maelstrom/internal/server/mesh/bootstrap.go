@@ -10,8 +10,8 @@ import (
 	"slices"
 	"strings"
 
-	"maelraft/maelstrom/internal/base/naming"
-	"maelraft/maelstrom/internal/base/sockets"
+	"maelraft/internal/base/naming"
+	"maelraft/internal/base/sockets"
 )
 
 // A Raft node without data must learn with which voters its cluster began. It cannot assume that

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"maelraft/internal/base/naming"
 	"maelraft/maelstrom/internal/backend"
-	"maelraft/maelstrom/internal/base/naming"
 )
 
 // ids are the IDs of nodes, by name.

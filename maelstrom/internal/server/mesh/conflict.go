@@ -10,9 +10,9 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"maelraft/internal/base/datadir"
+	"maelraft/internal/base/sockets"
 	"maelraft/maelstrom/internal/backend"
-	"maelraft/maelstrom/internal/base/datadir"
-	"maelraft/maelstrom/internal/base/sockets"
 )
 
 const (

@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"maelraft/maelstrom/internal/base/bounded"
+	"maelraft/internal/base/bounded"
 )
 
 // storedNode returns n1 with a directory. It has gone through the run "a", and knows n2 by "b".

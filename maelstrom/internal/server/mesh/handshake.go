@@ -10,9 +10,9 @@ import (
 	"strconv"
 	"strings"
 
+	"maelraft/internal/base/naming"
+	"maelraft/internal/base/sockets"
 	"maelraft/maelstrom/internal/backend"
-	"maelraft/maelstrom/internal/base/naming"
-	"maelraft/maelstrom/internal/base/sockets"
 )
 
 // The headers of nodes that follow the membership. The first five describe a node, in the

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"sync"
 
-	"maelraft/maelstrom/internal/base/datadir"
+	"maelraft/internal/base/datadir"
 )
 
 // Identity distinguishes a node from others of its name. It is a random ID, stored with the node's

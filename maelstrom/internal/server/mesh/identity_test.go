@@ -4,7 +4,7 @@ import (
 	"errors"
 	"testing"
 
-	"maelraft/maelstrom/internal/base/datadir"
+	"maelraft/internal/base/datadir"
 )
 
 // No release has written the member "files" without a checksum.

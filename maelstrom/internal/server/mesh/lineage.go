@@ -7,7 +7,7 @@ import (
 	"strings"
 	"sync"
 
-	"maelraft/maelstrom/internal/base/datadir"
+	"maelraft/internal/base/datadir"
 )
 
 // An Identity is copied with its directory, so it cannot tell a directory from its copies. The

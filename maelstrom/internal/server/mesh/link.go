@@ -11,8 +11,8 @@ import (
 	"syscall"
 	"time"
 
-	"maelraft/maelstrom/internal/base/bounded"
-	"maelraft/maelstrom/internal/base/sockets"
+	"maelraft/internal/base/bounded"
+	"maelraft/internal/base/sockets"
 )
 
 // link is the pair of connections with one peer.

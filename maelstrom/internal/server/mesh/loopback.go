@@ -8,7 +8,7 @@ import (
 	"net"
 	"syscall"
 
-	"maelraft/maelstrom/internal/base/sockets"
+	"maelraft/internal/base/sockets"
 )
 
 // A member that advertises a loopback address or 0.0.0.0 works until a node joins from another

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"maelraft/maelstrom/internal/base/sockets"
+	"maelraft/internal/base/sockets"
 )
 
 func TestLoopbackIsBlamedOnlyWithEvidence(t *testing.T) {

@@ -29,11 +29,11 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"maelraft/internal/base/jsonl"
+	"maelraft/internal/base/naming"
+	"maelraft/internal/base/repeats"
+	"maelraft/internal/base/sockets"
 	"maelraft/maelstrom/internal/backend"
-	"maelraft/maelstrom/internal/base/jsonl"
-	"maelraft/maelstrom/internal/base/naming"
-	"maelraft/maelstrom/internal/base/repeats"
-	"maelraft/maelstrom/internal/base/sockets"
 	"maelraft/maelstrom/internal/server/limits"
 )
 

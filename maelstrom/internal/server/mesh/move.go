@@ -13,8 +13,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"maelraft/internal/base/naming"
 	"maelraft/maelstrom/internal/backend"
-	"maelraft/maelstrom/internal/base/naming"
 )
 
 // A directory that starts at a new address may be a copy, and the old one may start again. So the

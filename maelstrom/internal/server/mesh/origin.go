@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"maelraft/maelstrom/internal/base/datadir"
+	"maelraft/internal/base/datadir"
 )
 
 // Nodes that were restored from different backups have logs that look alike and are not. The ID of

@@ -6,8 +6,8 @@ import (
 	"net/http/httptest"
 	"testing"
 
-	"maelraft/maelstrom/internal/base/naming"
-	"maelraft/maelstrom/internal/base/sockets"
+	"maelraft/internal/base/naming"
+	"maelraft/internal/base/sockets"
 )
 
 func TestNodesOfDifferentOriginsAreRefused(t *testing.T) {

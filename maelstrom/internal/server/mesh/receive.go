@@ -11,9 +11,9 @@ import (
 	"net/http"
 	"time"
 
+	"maelraft/internal/base/jsonl"
+	"maelraft/internal/base/sockets"
 	"maelraft/maelstrom/internal/backend"
-	"maelraft/maelstrom/internal/base/jsonl"
-	"maelraft/maelstrom/internal/base/sockets"
 	"maelraft/maelstrom/internal/server/limits"
 )
 

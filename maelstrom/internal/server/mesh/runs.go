@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"maelraft/maelstrom/internal/base/naming"
+	"maelraft/internal/base/naming"
 )
 
 // A node accepts a link only from a directory that has gone through the run by which it knows that

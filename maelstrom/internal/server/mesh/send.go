@@ -17,10 +17,10 @@ import (
 	"syscall"
 	"time"
 
+	"maelraft/internal/base/bounded"
+	"maelraft/internal/base/jsonl"
+	"maelraft/internal/base/sockets"
 	"maelraft/maelstrom/internal/backend"
-	"maelraft/maelstrom/internal/base/bounded"
-	"maelraft/maelstrom/internal/base/jsonl"
-	"maelraft/maelstrom/internal/base/sockets"
 	"maelraft/maelstrom/internal/server/limits"
 )
 

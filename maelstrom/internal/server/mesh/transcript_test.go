@@ -19,9 +19,9 @@ import (
 	"testing/synctest"
 	"time"
 
+	"maelraft/internal/base/jsonl"
+	"maelraft/internal/base/sockets"
 	"maelraft/maelstrom/internal/backend"
-	"maelraft/maelstrom/internal/base/jsonl"
-	"maelraft/maelstrom/internal/base/sockets"
 )
 
 // A cluster is upgraded node by node, so the bytes of a link must not change. This directory has

@@ -11,8 +11,8 @@ import (
 
 	official "github.com/jepsen-io/maelstrom/demo/go"
 
+	"maelraft/internal/base/sockets"
 	"maelraft/maelstrom/internal/backend"
-	"maelraft/maelstrom/internal/base/sockets"
 	"maelraft/maelstrom/internal/server/httpapi"
 )
 

@@ -1,0 +1,73 @@
+// Package strict finds the fields of a request that its receiver would ignore. The client may
+// believe that such a field is stored, or that it is a condition, so a write with one is refused.
+//
+// A field with a zero value asks for nothing, and is allowed: many clients send one struct with all
+// of its fields in every request.
+package strict
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"slices"
+
+	"maelraft/internal/base/jsonl"
+)
+
+// Only returns an error if a request sets a field that is neither known nor one of the protocol.
+func Only(body jsonl.Object, known ...string) error {
+	for name := range body.All {
+		if isProtocolField(name) || slices.Contains(known, name) {
+			continue
+		}
+		if !IsZero(body.Get(name)) { // of duplicates, the last one counts
+			return unknownField(body.Type(), name)
+		}
+	}
+	return nil
+}
+
+func isProtocolField(name string) bool {
+	return name == "type" || name == "msg_id" || name == "in_reply_to"
+}
+
+var errClientInBody = errors.New(`not executed: the field "client" has no effect in the body; ` +
+	"over HTTP, name the client in the URL, as ?client=NAME")
+
+func unknownField(requestType, path string) error {
+	if path == "client" {
+		return errClientInBody
+	}
+	return fmt.Errorf("not executed: %.64s has no field %.200q; correct or remove it",
+		requestType, path)
+}
+
+// IsZero reports whether a valid JSON value is null, false, a zero, "", [], Go's zero time, or an
+// object of only such values.
+func IsZero(value []byte) bool { return isZero(value, maxZeroDepth) }
+
+// zeroTime is an unset time.Time, which even the tag omitempty does not leave out.
+const zeroTime = `"0001-01-01T00:00:00Z"`
+
+// maxZeroDepth bounds the work for a value, because each level of objects reads it again.
+const maxZeroDepth = 16
+
+func isZero(value []byte, depth int) bool {
+	switch value[0] {
+	case 'n', 'f':
+		return true
+	case '"':
+		return len(value) == len(`""`) || string(value) == zeroTime
+	case '[':
+		return bytes.TrimSpace(value[1:])[0] == ']'
+	case '{':
+		for _, member := range jsonl.Members(value) {
+			if depth == 0 || !isZero(member, depth-1) {
+				return false
+			}
+		}
+		return true
+	}
+	rest := bytes.TrimLeft(value, "-0.")
+	return len(rest) == 0 || rest[0] == 'e' || rest[0] == 'E'
+}

@@ -1,0 +1,40 @@
+package diagnosis
+
+import (
+	"testing"
+
+	"maelraft/internal/bench/checker"
+	"maelraft/internal/bench/history"
+	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/workload/linkv"
+)
+
+// A finding with a cause leads the findings and the reasons, but it does not hide that the user has
+// stopped the test.
+func TestExplainedFindingLeads(t *testing.T) {
+	cas := &history.Op{Operation: &linkv.CAS{}, Outcome: history.Fail, Code: history.NotSupported}
+	h := &history.History{Header: history.Header{Workload: "lin-kv"}, Ops: []*history.Op{cas}}
+	for stopped, want := range map[bool]string{false: "no cas", true: "other"} {
+		causes := report.CausesOf([]string{"other", "no cas"}, checker.Unknown, checker.Unknown)
+		causes[1].Op = cas
+		r := &report.Result{}
+		r.Conclude(causes)
+		Explain(r, Run{History: h, Stopped: stopped})
+		if r.FirstFinding().Text != want || r.Reasons[0] != want {
+			t.Errorf("stopped %v: %q, %+v", stopped, r.Reasons, r.Findings)
+		}
+	}
+}
+
+func TestExplainedFindingStaysBehindWorseOne(t *testing.T) {
+	cas := &history.Op{Operation: &linkv.CAS{}, Outcome: history.Fail, Code: history.NotSupported}
+	r := &report.Result{}
+	r.Conclude(report.Causes{
+		{Text: "no cas", Official: checker.Valid, Strict: checker.Invalid, Op: cas},
+		{Text: "worse", Official: checker.Invalid, Strict: checker.Invalid},
+	})
+	Explain(r, Run{History: &history.History{Ops: []*history.Op{cas}}})
+	if r.FirstFinding().Text != "worse" {
+		t.Errorf("%+v", r.Findings)
+	}
+}

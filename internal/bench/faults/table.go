@@ -1,0 +1,160 @@
+package faults
+
+import (
+	"slices"
+	"strings"
+
+	"maelraft/internal/bench/faults/faultplan"
+)
+
+// Names of the faults in --nemesis. Several can be active at once.
+const (
+	None      = "none"
+	Partition = "partition"
+	OneWay    = "one-way"
+	Bridge    = "bridge"
+	LeaderCut = "leader-cut"
+	Kill      = "kill"
+	Pause     = "pause"
+	Loss      = "loss"
+	Duplicate = "duplicate"
+	Reorder   = "reorder"
+	Slow      = "slow"
+	PowerCut  = faultplan.PowerCut
+	// Members changes the cluster's membership instead of breaking anything; see Membership.
+	Members = "membership"
+)
+
+// definition is a row of the table of faults.
+type definition struct {
+	name string // in --nemesis, and after "start-" and "stop-" in the history
+	help string // its item in the help of --nemesis, which starts with the name
+	// draw sets the effects of e, and may name a variant in e.Kind. leader is "" if it is unknown.
+	// draw must take equally many numbers in both cases, or a seed would not fix the later faults.
+	draw       func(d *schedule, e *episode, leader string)
+	start, end eventText // printed during the run
+
+	needsLeader  bool // a fault that hits another node is not the one that was asked for
+	startsAtOnce bool // otherwise the first fault starts after a gap
+	periodic     bool // each gap is the interval, instead of uniform in [0, 2*interval]
+	// unnamedStream keeps the schedule that a stored run names by its seed. The faults that set it
+	// draw the same numbers, so they cannot be combined.
+	unnamedStream bool
+}
+
+// table defines the faults, in the order of the help. README.md says how to add one.
+var table = []definition{
+	{
+		name: Partition, help: "partition (Maelstrom's four kinds)",
+		draw: func(d *schedule, e *episode, _ string) {
+			e.Kind, e.Grudge = drawPartition(d.draws, d.nodes)
+			if e.isEmpty() && d.spare != nil {
+				e.Kind, e.Grudge = kindOne, partition(d.spare, kindOne, d.nodes)
+			}
+		},
+		start: describeCut, end: healedCut,
+		startsAtOnce:  true, // as in Maelstrom
+		unnamedStream: true,
+	},
+	{
+		name: OneWay, help: "one-way (a node cannot receive, or cannot send)",
+		draw: func(d *schedule, e *episode, _ string) {
+			e.Kind = []string{kindDeaf, kindMute}[d.draws.IntN(2)]
+			e.Grudge = partition(d.draws, e.Kind, d.nodes)
+		},
+		start: describeCut, end: healedCut,
+	},
+	{
+		name: Bridge, help: "bridge (two halves share one node)",
+		draw: func(d *schedule, e *episode, _ string) {
+			e.Grudge = partition(d.draws, kindBridge, d.nodes)
+		},
+		start: describeCut, end: healedCut,
+	},
+	{
+		name: LeaderCut, help: "leader-cut (isolate the leader)",
+		draw: func(d *schedule, e *episode, leader string) {
+			if leader == "" {
+				e.Kind += " (random node: no leader known)"
+			}
+			e.Grudge = d.isolate(d.aim(e, leader))
+		},
+		start: describeCut, end: healedCut,
+		needsLeader:   true,
+		periodic:      true, // leaves time for an election, and 20 cuts take 40 intervals
+		unnamedStream: true,
+	},
+	{
+		name: Kill, help: "kill (and restart)",
+		draw:  func(d *schedule, e *episode, leader string) { e.Killed = d.victims(e, leader) },
+		start: withTargets("killed"), end: withTargets("restarted"),
+	},
+	{
+		name: Pause, help: "pause",
+		draw:  func(d *schedule, e *episode, leader string) { e.Paused = d.victims(e, leader) },
+		start: withTargets("paused"), end: withTargets("resumed"),
+	},
+	{
+		name: Loss, help: "loss",
+		draw:  func(_ *schedule, e *episode, _ string) { e.Loss = true },
+		start: onLinks("messages get lost"), end: onLinks("messages no longer get lost"),
+	},
+	{
+		name: Duplicate, help: "duplicate",
+		draw:  func(_ *schedule, e *episode, _ string) { e.Duplicate = true },
+		start: fixed("messages are duplicated"), end: fixed("messages are no longer duplicated"),
+	},
+	{
+		name: Reorder, help: "reorder",
+		draw:  func(_ *schedule, e *episode, _ string) { e.Reorder = true },
+		start: fixed("messages are reordered"), end: fixed("messages are no longer reordered"),
+	},
+	{
+		name: Slow, help: "slow",
+		draw:  func(d *schedule, e *episode, _ string) { e.Slow = []string{d.one()} },
+		start: withTargets("slowed down"), end: withTargets("no longer slowing down"),
+	},
+	{
+		name: PowerCut, help: "power-cut (a kill that loses what was not synced)",
+		draw:  func(d *schedule, e *episode, leader string) { e.Killed = d.victims(e, leader) },
+		start: withTargets("cut the power of"), end: withTargets("restarted"),
+	},
+	// This one has no episodes: Membership draws and records its own moves.
+	{name: Members, help: "membership (add and remove nodes; needs the admin protocol)"},
+}
+
+// plannedOnly defines the faults that only a plan has. Wipes at random would destroy the data of
+// any system, and a slow disk has no usual delay.
+var plannedOnly = []definition{
+	{name: faultplan.Wipe, start: withTargets("wiped"), end: withTargets("restarted")},
+	{
+		name:  faultplan.SlowDisk,
+		start: withTargets("slowed down the disk of"), end: withTargets("normal disk speed at"),
+	},
+}
+
+// Names lists the faults in the order of the help.
+var Names = column(func(f definition) string { return f.name })
+
+// Help returns the list of faults for the help of --nemesis.
+func Help() string {
+	return strings.Join(column(func(f definition) string { return f.help }), ", ")
+}
+
+func column(of func(definition) string) []string {
+	values := make([]string, len(table))
+	for i, f := range table {
+		values[i] = of(f)
+	}
+	return values
+}
+
+// lookup returns the definition of a fault. A fault with an unknown name has no effect.
+func lookup(name string) definition {
+	for _, f := range slices.Concat(table, plannedOnly) {
+		if f.name == name {
+			return f
+		}
+	}
+	return definition{name: name, draw: func(*schedule, *episode, string) {}}
+}

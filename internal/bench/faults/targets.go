@@ -1,0 +1,76 @@
+package faults
+
+import (
+	"math/rand/v2"
+
+	"maelraft/internal/bench/cluster/members"
+)
+
+// Targets of a kill or a pause, all equally likely. If no leader is known, hitOne replaces
+// hitLeader.
+const (
+	hitOne      = "one"
+	hitLeader   = "leader"
+	hitMinority = "minority"
+	hitMajority = "majority"
+	hitAll      = "all"
+)
+
+// Hits lists the kinds of target of a kill or a pause.
+var Hits = []string{hitOne, hitLeader, hitMinority, hitMajority, hitAll}
+
+// victims draws the targets of a kill or a pause, and appends the kind of target to e.Kind.
+func (d *schedule) victims(e *episode, leader string) []string {
+	n := len(d.nodes)
+	order := shuffled(d.draws, d.nodes)
+	targets := Hits[d.draws.IntN(len(Hits))]
+	if e.aimed = targets == hitLeader; e.aimed && leader == "" {
+		targets, e.instead = hitOne, order[0]
+	}
+	e.Kind += " " + targets
+	switch targets {
+	case hitMinority:
+		return order[:max(n-members.Majority(n), 1)]
+	case hitMajority:
+		return order[:members.Majority(n)]
+	case hitAll:
+		return order
+	case hitLeader:
+		return []string{leader}
+	}
+	return order[:1]
+}
+
+// drawNodeSpec draws the targets of a kill or a pause as Maelstrom does, and returns them with
+// Jepsen's name for their kind. The six kinds are equally likely. A minority may have no node.
+func drawNodeSpec(draws *rand.Rand, nodes []string) (spec any, targets []string) {
+	n := len(nodes)
+	kinds := []struct {
+		spec  any
+		count int
+	}{
+		{nil, 1 + draws.IntN(n)},
+		{hitOne, 1},
+		{"minority-third", (n - 1) / 3},
+		{hitMinority, members.Majority(n) - 1},
+		{hitMajority, members.Majority(n)},
+		{hitAll, n},
+	}
+	kind := kinds[draws.IntN(len(kinds))]
+	return kind.spec, shuffled(draws, nodes)[:kind.count]
+}
+
+// one draws a node.
+func (d *schedule) one() string { return d.nodes[d.draws.IntN(len(d.nodes))] }
+
+// aim returns the leader, or a random node if leader is "". It always draws, so that later draws do
+// not depend on the leader.
+func (d *schedule) aim(e *episode, leader string) string {
+	drawn := d.one()
+	e.aimed = true
+	if leader != "" {
+		return leader
+	}
+	e.instead = drawn
+	return drawn
+}

@@ -1,0 +1,24 @@
+package course
+
+import (
+	"strings"
+	"testing"
+
+	"maelraft/internal/bench/report"
+)
+
+func TestTheHintForTheCauseComesFirst(t *testing.T) {
+	const own, later = "commit-by-majority", "election-restriction"
+	stage := Find("raft-replication")[0]
+	for _, c := range []struct{ first, second, want string }{
+		{own, later, ruleHint(report.Result{}, own)},
+		{later, own, "The nodes broke the rule " + later},
+	} {
+		findings := []report.RaftFinding{{Rule: c.first}, {Rule: c.second}}
+		r := report.Result{Raft: &report.Raft{Messages: 1, Findings: findings}}
+		hints := stage.Hints(stage.Check(Scenarios, r, nil), r)
+		if len(hints) != 2 || !strings.HasPrefix(hints[0], c.want) {
+			t.Errorf("%s, then %s: %q", c.first, c.second, hints)
+		}
+	}
+}

@@ -1,0 +1,41 @@
+package report
+
+import (
+	"strings"
+	"testing"
+
+	"maelraft/internal/base/printable"
+	"maelraft/internal/bench/checker"
+)
+
+func TestVerdictHasColorOnlyOnTheTerminal(t *testing.T) {
+	t.Setenv("TERM", "xterm")
+	t.Setenv("NO_COLOR", "")
+	for verdict, want := range map[checker.Verdict]string{
+		checker.Valid:   printable.Green.Paint(LineValid),
+		checker.Invalid: printable.Red.Paint(LineInvalid),
+		checker.Unknown: printable.Yellow.Paint(LineUnknown),
+	} {
+		var terminal, files strings.Builder
+		NewPrinter(&files, true).Verdict(verdict)
+		p := NewPrinter(&terminal, true)
+		p.terminal = true
+		p.CopyTo(&files)
+		p.Verdict(verdict)
+		if terminal.String() != want+"\n" || strings.Contains(files.String(), "\x1b") {
+			t.Errorf("%s: the terminal got %q, and the files %q", verdict, &terminal, &files)
+		}
+	}
+}
+
+func TestNoColorTurnsColorOff(t *testing.T) {
+	t.Setenv("TERM", "xterm")
+	t.Setenv("NO_COLOR", "1")
+	var terminal strings.Builder
+	p := NewPrinter(&terminal, true)
+	p.terminal = true
+	p.Verdict(checker.Valid)
+	if terminal.String() != LineValid+"\n" {
+		t.Errorf("got %q", &terminal)
+	}
+}

@@ -1,0 +1,118 @@
+package run
+
+import (
+	"context"
+	"path/filepath"
+
+	"maelraft/internal/base/printable"
+	"maelraft/internal/bench/checker"
+	"maelraft/internal/bench/diagnosis"
+	"maelraft/internal/bench/judge"
+	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/store"
+)
+
+// conclude checks the finished history, has the judge decide, and prints and stores the result. It
+// returns the error that has left the test without a verdict, if there is one.
+func (b *bench) conclude(ctx context.Context) (store.Result, error) {
+	if b.Failure == nil {
+		ops := printable.Count(len(b.History.Ops), "operation", "operations")
+		b.out.Doing("Checking %s ...", ops)
+	}
+	if b.cluster != nil {
+		b.AllMessages = b.cluster.Net.Snapshot()
+	}
+	b.AlwaysSaturated = b.starved()
+	r := b.measure()
+	checked, err := judge.Check(ctx, b.workload, b.History)
+	if err != nil {
+		return r, err
+	}
+	hasVerdict := judge.Decide(&r.Result, &b.Evidence, checked)
+	Explain(&r, &b.Evidence)
+	switch {
+	case !hasVerdict:
+		b.presentAborted(&r)
+		return r, b.Failure
+	case b.Failure != nil && b.End == 0 && r.Verdict == checker.Unknown:
+		b.presentUnstarted(&r)
+	default:
+		b.present(&r)
+	}
+	return r, nil
+}
+
+// Explain adds evidence and advice to a result that has been decided. The journal of a running
+// cluster is of no use for that, because it lacks the messages between the nodes.
+func Explain(r *store.Result, e *judge.Evidence) {
+	run := diagnosis.Run{
+		History: e.History, Failure: r.Failure, Stalls: e.Stalls, Stopped: e.Stopped,
+	}
+	if nodes := e.Test.Nodes; nodes.Cluster == nil {
+		run.Dir = e.Dir
+		run.LogDir = filepath.Join(e.Dir, store.LogsDir)
+		run.Storage = nodes.Storage
+		run.HasNodeArgs = len(nodes.Args) > 0
+		run.LacksDataFlag = e.Test.Output.AsMaelstrom
+	}
+	diagnosis.Explain(&r.Result, run)
+}
+
+// present stores and prints the result of a test with a verdict.
+func (b *bench) present(r *store.Result) {
+	if r.Verdict != checker.Valid && b.cluster != nil {
+		r.Stderr = b.cluster.LastWords() // a thread may have crashed while the process kept running
+	}
+	b.store(r)
+	if r.Busy != "" && r.Verdict != checker.Unknown { // otherwise it is among the reasons
+		b.out.Say("Note: %s", r.Busy)
+	}
+	b.presenter.conclude(*r)
+}
+
+// presentAborted is present for a test without a verdict.
+func (b *bench) presentAborted(r *store.Result) {
+	b.presentPartial(r)
+	if !b.Test.Caller.Answers {
+		b.Test.Caller.Fail(b.Failure)
+	}
+	b.presenter.answer(r.AnswerWithoutVerdict())
+}
+
+// presentUnstarted is present for a test whose nodes did not start, on a machine that was too busy
+// or without the io_uring that they asked for.
+func (b *bench) presentUnstarted(r *store.Result) {
+	if !b.out.Brief() {
+		b.out.Say("Inconclusive: %s", b.Failure.Error())
+	}
+	b.presentPartial(r)
+	a := r.AnswerWithoutVerdict()
+	a.Verdict = r.Verdict
+	b.presenter.answer(a)
+}
+
+// presentPartial stores a result that has no figures worth printing.
+func (b *bench) presentPartial(r *store.Result) {
+	if r.Raft != nil {
+		b.out.ReportRaft(r.Raft)
+	}
+	b.store(r)
+	b.presenter.giveUp(*r)
+}
+
+// store writes report.html and results.json. A write error is only a warning: it does not change
+// the verdict.
+func (b *bench) store(r *store.Result) {
+	b.presenter.store(*r)
+	story := report.Story{
+		Facts: b.Facts, Result: r.Result, Conditions: b.Test.Output.Header.Conditions,
+		Command: r.Command, Challenge: r.Challenge,
+	}
+	if narrate := b.Test.Caller.Narrate; narrate != nil {
+		story = narrate(story)
+	}
+	r.Lesson = story.Lesson
+	r.NotChecked = r.Unchecked()
+	b.dir.WriteResult(story, &r.Result, r)
+	b.dir.Warn(b.out)
+}

@@ -1,0 +1,85 @@
+package run
+
+import (
+	"slices"
+
+	"maelraft/internal/bench/cluster/clock"
+	"maelraft/internal/bench/cluster/members"
+	"maelraft/internal/bench/faults"
+	"maelraft/internal/bench/figures"
+	"maelraft/internal/bench/history"
+	"maelraft/internal/bench/judge"
+	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/store"
+)
+
+// measure completes the evidence, and returns a result without verdicts.
+func (b *bench) measure() store.Result {
+	b.Facts = b.facts()
+	if b.machine.Ended != nil {
+		b.machine.Ended(&b.Evidence)
+	}
+	t, facts := b.Test, b.Facts
+	r := store.Result{
+		Test: t, Options: t.Output.Options(facts.ElectionTimeout), Challenge: t.Caller.Challenge,
+		Command: t.Output.Command(b.dir.File(store.FaultsFile)), Failure: b.Failure,
+		Result: report.Result{
+			Quirks: t.Rules.Quirks, LeaderWatched: b.watched, Figures: facts.Measure(),
+			Begun: b.recorder.Begun(), Workload: t.Load.Workload, Seed: t.Seed,
+			Patience: t.Load.ReplyTimeout, Store: b.Dir,
+		},
+	}
+	r.Faults = facts.CountFaults(t.Faults.Names(), r.Figures, b.remote == nil)
+	r.Faults.Planned = t.Faults.Plan.Path != ""
+	if b.nemesis != nil {
+		r.Faults.Late = b.nemesis.Lateness()
+	}
+	r.Faults.Talked = b.cluster != nil && len(b.cluster.Net.Talk()) > 0
+	if cut := t.Faults.LastCut; cut != nil && b.End > cut.At {
+		r.LastCut = cut
+	}
+	if from := t.Faults.StaleFrom; b.End > from && facts.Net.Services["seq-kv"].Requests > 0 {
+		r.StaleFrom = from
+	}
+	return r
+}
+
+// facts collects the raw data of the load phase.
+func (b *bench) facts() *figures.Facts {
+	t := b.Test
+	f := &figures.Facts{
+		Nodes: t.Nodes.Names, Ops: judge.InPhase(b.History.Ops, history.Load),
+		End: b.End, Samples: b.board.All(), Late: &clock.Lateness{}, Latency: t.Faults.Delay.Mean,
+		ChangesMembers: t.Faults.Has(faults.Members), Patience: t.Load.ReplyTimeout,
+		ElectionTimeout: t.Nodes.ElectionTimeout, Phases: []faults.Phase{{}},
+		Processor: b.processor, Disks: b.Disks,
+	}
+	isAfterLoad := func(s members.Sample) bool { return s.At > b.End }
+	f.Leaders = slices.DeleteFunc(b.leaders(), isAfterLoad)
+	if b.cluster != nil { // it may have failed to start
+		f.Net, f.Late = b.cluster.Net.Snapshot(), &b.cluster.Net.Late
+	}
+	if b.net != nil {
+		f.Net = *b.net
+	}
+	if b.Finals != nil && b.Test.Load.Ends {
+		f.Finals = b.Finals.Asked
+	}
+	if b.nemesis != nil {
+		f.Phases = b.nemesis.Record()
+		f.Missed = b.nemesis.Missed(t.Faults.Drawn, t.Faults.Plan.Lines)
+	}
+	if b.remote != nil {
+		b.remote.includeKept(f.Phases, f.Nodes)
+	}
+	if b.members != nil {
+		f.Calls = b.members.Calls
+		f.Missed = append(f.Missed, b.members.Missed()...)
+	}
+	for _, s := range b.watch.Standstills() {
+		f.Stood = append(f.Stood,
+			figures.Span{From: b.recorder.Since(s.From), To: b.recorder.Since(s.To)})
+	}
+	f.Conclude()
+	return f
+}

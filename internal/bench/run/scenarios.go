@@ -1,0 +1,78 @@
+package run
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strconv"
+	"sync"
+	"time"
+
+	"maelraft/internal/bench/faults/faultplan"
+	"maelraft/internal/bench/history"
+	"maelraft/internal/bench/raft/raftmsg"
+	"maelraft/internal/bench/raft/scenario"
+	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/workload"
+	"maelraft/internal/bench/workload/linkv"
+)
+
+// runLoad runs the scenarios if there are any, and otherwise the workload's random operations.
+func (b *bench) runLoad(ctx context.Context) error {
+	if len(b.Test.Load.Scenarios) == 0 {
+		return b.load.Load(ctx)
+	}
+	return b.load.Script(ctx, func(ctx context.Context) {
+		cfg := scenario.Config{
+			Nodes: b.Test.Nodes.Names, Network: b.cluster.Net, Seed: b.Test.Seed,
+			Now: b.recorder.Now, Limit: b.Test.Load.TimeLimit, Prologue: &b.prologue,
+			Names:   raftmsg.ValidNames(b.Test.Nodes.RaftNames),
+			Done:    func(s report.Scenario) { b.out.Doing("Scenario %s: %s", s.Name, s.Outcome()) },
+			Waiting: b.sayWaiting,
+		}
+		if b.Test.Nodes.HasDirectories {
+			fault := cmp.Or(b.Test.Faults.InScenarios, faultplan.Kill)
+			cfg.Kill = func(nodes ...string) func() { return b.nemesis.Kill(ctx, fault, nodes...) }
+			cfg.Lag = b.nemesis.Lag
+		}
+		if b.Test.Caller.IsLesson {
+			cfg.Pause = b.Test.Faults.Delay.Mean
+		}
+		if b.Test.Load.Gap != 0 {
+			cfg.Client = scenarioClient{ctx, b, &sync.Mutex{}}
+		}
+		b.Scenarios = scenario.Run(ctx, cfg, b.Test.Load.Scenarios)
+	})
+}
+
+// sayWaiting tells the user what a scenario has been waiting for.
+func (b *bench) sayWaiting(what string, limit time.Duration) {
+	text := fmt.Sprintf("up to %.0f s for %s ...", limit.Seconds(), what)
+	b.out.Say("Waiting %s", text)
+	if waiting := b.Test.Caller.Waiting; waiting != nil {
+		waiting(text)
+	}
+}
+
+// scenarioClient performs the operations of scenarios as part of the checked history.
+type scenarioClient struct {
+	ctx context.Context
+	*bench
+	mu *sync.Mutex // guards the workload's keys
+}
+
+func (c scenarioClient) Write(node string, key, value int) bool {
+	c.mu.Lock()
+	c.workload.(*linkv.Workload).Use(key)
+	c.mu.Unlock()
+	pair := linkv.Pair{Key: key, Value: []byte(strconv.Itoa(value))}
+	return c.perform(node, &linkv.Write{Pair: pair}).Served()
+}
+
+func (c scenarioClient) Read(node string, key int) bool {
+	return c.perform(node, &linkv.Read{Pair: linkv.Pair{Key: key}}).Served()
+}
+
+func (c scenarioClient) perform(node string, o workload.Operation) *history.Op {
+	return c.load.Perform(c.ctx, node, o)
+}

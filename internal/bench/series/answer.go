@@ -1,0 +1,209 @@
+package series
+
+import (
+	"cmp"
+	"context"
+	"io"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"maelraft/internal/base/printable"
+	"maelraft/internal/bench/checker"
+	"maelraft/internal/bench/judge"
+	"maelraft/internal/bench/options"
+	"maelraft/internal/bench/raft/course"
+	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/store"
+)
+
+// This file has the answers that end a challenge, the course, and a series of either.
+
+// answer returns the answer for a challenge. Its verdict is that of the exit code, which may be
+// worse than that of any of its tests.
+func (s score) answer() report.Answer {
+	if s.err != nil {
+		a := s.aborted.AnswerWithoutVerdict()
+		if s.aborted.Store == "" {
+			a = report.Answer{Finding: report.Finding{Text: s.err.Error()}}
+		}
+		return a
+	}
+	r := s.decisive()
+	if r.Verdict == checker.Valid { // a failure counts the requests of the test that it reports
+		sum := remarksOf(s.results)
+		r.Faults, r.LastCut = sum.Faults, sum.LastCut
+		r.Unserved, r.NullLists = sum.Unserved, sum.NullLists
+		r.Figures.NewLeaders = sum.Figures.NewLeaders
+		r.Figures.GapWithMajority = sum.Figures.GapWithMajority
+		r.Figures.LongestOutage = sum.Figures.LongestOutage
+	}
+	a, missed := r.Answer(), s.missedTargets()
+	switch {
+	case r.Verdict != checker.Valid:
+	case !accepted(r):
+		a.Scope, a.Notes = "by Maelstrom's rules, which a challenge must meet too", nil
+		a.Finding = report.Finding{Text: whyOfficially(r)}
+	case len(missed) > 0:
+		a.Finding, a.Notes, missed = report.Finding{Text: missed[0]}, nil, missed[1:]
+		if s.advice != "" { // it follows all missed targets, because it may not be about the first
+			missed = append(missed, s.advice)
+		}
+		missed = append(missed, "The results of the operations are correct.")
+		if r.Busy != "" {
+			missed = append(missed, "Note: "+r.Busy)
+		}
+	}
+	a.Verdict, a.Notes = s.verdict(), append(missed, a.Notes...)
+	return a
+}
+
+// decisive returns the test whose report to read: the one that Maelstrom's rules reject, else the
+// first with the worst verdict. If all are valid, that is the one with the measurements.
+func (s score) decisive() store.Result {
+	if last := s.results[len(s.results)-1]; !accepted(last) {
+		return last
+	}
+	found := s.results[0]
+	for _, r := range s.results[1:] {
+		if checker.Worse(found.Verdict, r.Verdict) != found.Verdict {
+			found = r
+		}
+	}
+	return found
+}
+
+// missedTargets describes each missed target, unless wrong results make the measurements pointless.
+func (s score) missedTargets() (missed []string) {
+	if !accepted(s.results[0]) {
+		return nil
+	}
+	for _, t := range s.targets {
+		if c := s.compare(t); !c.Passed {
+			missed = append(missed, "Missed: "+c.String())
+		}
+	}
+	return missed
+}
+
+// maxStageHints is how many of a stage's hints its answer has. The card above it has all.
+const maxStageHints = 2
+
+// firstMissed returns the first missed check of a failed stage, with its first hints as advice.
+func firstMissed(checks course.Checks, hints []string) report.Finding {
+	c := checks[slices.IndexFunc(checks, func(c course.Check) bool { return !c.Passed })]
+	return report.Finding{
+		Name: c.Name, Text: c.Found,
+		Advice: strings.Join(hints[:min(len(hints), maxStageHints)], "\n"),
+	}
+}
+
+// stageAnswer returns the answer for a stage of the course: its first failed check, and its hints.
+func (x challengeRunner) stageAnswer(g Stage, results []store.Result) report.Answer {
+	a := report.Answer{Verdict: g.verdict}
+	var ofTest report.Finding
+	for _, r := range results {
+		if r.Store != "" {
+			a.Report = filepath.Join(r.Store, report.PageFile)
+			a.Repeat = x.opts.Added.Program.Pasteable(r.Command)
+			ofTest, a.Notes = r.FirstFinding(), nil
+			if r.Verdict != checker.Valid {
+				a.Notes = r.Unserved.TimeoutNotes()
+			}
+		}
+	}
+	i := slices.IndexFunc(g.Checks, func(c course.Check) bool { return !c.Passed })
+	if i < 0 {
+		a.Notes = remarksOf(results).Remarks()
+		return a
+	}
+	a.Finding = firstMissed(g.Checks, g.Hints)
+	if more := len(g.Hints) - maxStageHints; more > 0 {
+		a.Finding.Advice += "\n(" + printable.Count(more, "more hint", "more hints") + " above)"
+	}
+	isOneLine := !strings.Contains(a.Finding.Text, "\n") // further lines are its own evidence
+	if isOneLine && g.Checks[i].Subject.Is(ofTest.Subject) {
+		a.Finding.Evidence = ofTest.Evidence
+	}
+	return a
+}
+
+// conclude ends the output of the series with the given name. The answer is that of the first stage
+// with the worst verdict and finding. With --quiet, it prints only the count of the stages that are
+// passed. The caveats qualify a pass.
+func (x challengeRunner) conclude(
+	stdout io.Writer, name string, stages Grades, count string, caveats ...string,
+) error {
+	verdict := stages.Verdict()
+	a := report.Answer{
+		Notes:  append(notesOf(stages), caveats...),
+		Report: stages[len(stages)-1].Answer.Report, Repeat: x.command(name),
+	}
+	if verdict != checker.Valid {
+		differs := func(g Stage) bool { return g.verdict != verdict }
+		g := judge.Worst(slices.DeleteFunc(slices.Clone(stages), differs),
+			func(g Stage) report.Finding { return g.Answer.Finding })
+		a = g.Answer
+		a.Scope = strings.TrimSpace("in --challenge " + g.Name + " " + a.Scope)
+	}
+	a.Verdict, a.Notes = verdict, slices.Concat(a.Notes, strings.Split(count, "\n"))
+	store.LinkFailure(x.opts.Store, a)
+	if x.opts.Quiet {
+		return printable.Print(stdout, strings.ReplaceAll(count, "\n", " ")+"\n")
+	}
+	report.NewPrinter(stdout, false).Answer(a)
+	return nil
+}
+
+// notesOf returns the notes of the stages. Each names its stage, if there are several.
+func notesOf(stages []Stage) (notes []string) {
+	for _, g := range stages {
+		for _, note := range g.Answer.Notes {
+			if len(stages) > 1 {
+				note = g.Name + ": " + note
+			}
+			notes = append(notes, note)
+		}
+	}
+	return notes
+}
+
+// stop ends the output of a series that the user has interrupted, and returns the cause. page is
+// the report of the test that was running.
+func (x challengeRunner) stop(ctx context.Context, out *report.Printer, name, page string) error {
+	x.opts.Added.Fail(context.Cause(ctx))
+	out.Answer(report.Answer{
+		Finding: report.Finding{Text: context.Cause(ctx).Error()},
+		Report:  page, Repeat: x.command(name),
+	})
+	return context.Cause(ctx)
+}
+
+// command returns the command that repeats the series with the given name.
+func (x challengeRunner) command(name string) string {
+	o := x.opts
+	o.Added = o.OfChallenge(name, x.given, options.Default())
+	return o.Added.Program.Pasteable(o.Command())
+}
+
+// addRemarks adds to sum what the remarks on a valid test count, for a series of tests.
+func addRemarks(sum *report.Result, r store.Result) {
+	sum.Faults.Add(r.Faults)
+	sum.Unserved.Add(r.Unserved)
+	sum.NullLists += r.NullLists
+	sum.LastCut = cmp.Or(r.LastCut, sum.LastCut)
+	sum.MaxOutage = r.MaxOutage
+	sum.Figures.GapWithMajority = max(sum.Figures.GapWithMajority, r.Figures.GapWithMajority)
+	sum.Figures.NewLeaders += r.Figures.NewLeaders
+	if longest := r.Figures.LongestOutage; longest.Length > sum.Figures.LongestOutage.Length {
+		sum.Figures.LongestOutage = longest
+	}
+}
+
+// remarksOf returns a result that has only the sums of addRemarks.
+func remarksOf(results []store.Result) (sum report.Result) {
+	for _, r := range results {
+		addRemarks(&sum, r)
+	}
+	return sum
+}

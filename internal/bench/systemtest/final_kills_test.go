@@ -1,0 +1,277 @@
+package systemtest
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"maelraft/internal/bench"
+	"maelraft/internal/bench/checker"
+	"maelraft/internal/bench/options"
+	"maelraft/internal/bench/store"
+	"maelraft/internal/bench/workload/benchtest"
+	"maelraft/internal/testseed"
+)
+
+// This file tests the final reads that a kill adds to a test of lin-kv.
+
+var registerRequests = []string{"read", "write", "cas"}
+
+// restartable returns a node that keeps its registers on the disk of n0. After a restart, it
+// calls restarted.
+func restartable(restarted func(*sketch)) func(*sketch) {
+	serving := (&lossyDisk{forgets: forgetsNothing}).serving(options.LinKV)
+	return func(n *sketch) {
+		serving(n)
+		if n.disk["has run"] != nil {
+			restarted(n)
+		}
+		n.disk["has run"] = true
+	}
+}
+
+// refusingFor makes a node reply with an error for some time.
+func refusingFor(span time.Duration, code int) func(*sketch) {
+	return func(n *sketch) {
+		for _, kind := range registerRequests {
+			serve := n.on[kind]
+			n.on[kind] = func(m letter) { n.fail(m, code) }
+			n.after(span, func() { n.on[kind] = serve })
+		}
+	}
+}
+
+func TestKillIsFollowedByFinalReads(t *testing.T) {
+	t.Parallel()
+	const valid, invalid, unknown = checker.Valid, checker.Invalid, checker.Unknown
+	recovers, refuses := func(*sketch) {}, refusingFor(time.Hour, 11)
+	exits := func(n *sketch) { n.status = 1 }
+	forgetsLate := func(n *sketch) {
+		n.on["read"] = func(m letter) { n.fail(m, 20) }
+		refusingFor(3*time.Second, 11)(n)
+	}
+	stored, quirks := Flags{DataFlag: "--data-dir"}, Flags{MaelstromQuirks: true}
+	for _, c := range []struct {
+		name, plan string
+		restarted  func(*sketch)
+		options    Flags
+		want       checker.Verdict
+		serving    int // the nodes that serve all final reads, or -1 if there are no such reads
+	}{
+		{"recovers", "1s end kill all", recovers, stored, valid, 3},
+		{"slow election", "1s end kill all", refusingFor(20*time.Second, 11), stored, valid, 3},
+		{"all refuse", "1s 1.1s kill all", refuses, stored, invalid, 0},
+		{"all refuse without directories", "1s 1.1s kill all", refuses, Flags{}, invalid, 0},
+		{"majority is wiped", "1s 1.1s wipe n0 n1", refuses, stored, unknown, 0},
+		{"minority is wiped", "1s 1.1s wipe n0", refuses, stored, invalid, 0},
+		{"follower refuses", "1s 1.1s kill n1", refuses, stored, valid, 2},
+		{"follower fails", "1s 1.1s kill n1", refusingFor(time.Hour, 13), stored, invalid, 2},
+		{"follower refuses, then forgets", "1s end kill n1", forgetsLate, stored, invalid, 3},
+		{"stays down", "1s end kill n1", exits, Flags{}, valid, 2},
+		{"stays down from the limit", "1s 2s kill n1", exits, Flags{}, valid, 2},
+		{"has a directory", "1s end kill n1", recovers, stored, valid, 3},
+		{"majority is down", "1s end kill n1 n2", recovers, Flags{}, valid, 3},
+		{"the only copy stays down", "1s end kill n0", recovers, Flags{}, invalid, 0},
+		{"quirks", "1s 1.1s kill all", refuses, quirks, valid, -1},
+		{"no kill", "1s 1.1s pause n1", recovers, Flags{}, valid, -1},
+		{"flag", "1s 1.1s pause n1", recovers, Flags{FinalReads: true}, valid, 3},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			t.Parallel()
+			o := Flags{NemesisPlan: planOf(t, c.plan), Rate: 100, Concurrency: "30"}
+			m := mistake{node: restartable(c.restarted), options: o.With(c.options)}
+			r, _ := m.run(t, options.LinKV)
+			if r.Verdict != c.want || (r.Finals == nil) != (c.serving < 0) {
+				t.Fatalf("the test is %s, with %+v: %q", r.Verdict, r.Finals, r.Reasons)
+			}
+			if f := r.Finals; f != nil {
+				keys := (f.Asked + f.Refused) / (3 - len(f.Down))
+				if keys == 0 || f.Served != c.serving*keys {
+					t.Errorf("want %d nodes to serve: %+v", c.serving, f)
+				}
+			}
+		})
+	}
+}
+
+func TestScenarioIsFollowedByFinalReadsIfItKills(t *testing.T) {
+	t.Parallel()
+	for name, want := range map[string]bool{"restart-all": true, "minority-commit": false} {
+		m := mistake{options: Flags{Scenario: name, DataFlag: "--data-dir", TimeLimit: 55}}
+		r, _ := m.run(t, options.LinKV)
+		if r.Verdict != checker.Valid || (r.Finals != nil) != want {
+			t.Errorf("%s is %s, with %+v: %q", name, r.Verdict, r.Finals, r.Reasons)
+		}
+	}
+}
+
+// withKills returns the flags of a test with random kills, the default times, and a cheap rate.
+func withKills(nodes int, seed uint64) Flags {
+	return Flags{
+		Nemesis: "kill", NodeCount: nodes, Seed: seed, Rate: 20,
+		TimeLimit: options.Default().TimeLimit,
+	}
+}
+
+// forSeeds runs a test with a few seeds, or with all of them with -all-seeds.
+func forSeeds(t *testing.T, all uint64, test func(t *testing.T, seed uint64)) {
+	seeds := benchtest.Seeds(all)
+	if seeds < all && testing.Short() {
+		seeds = 2
+	}
+	for i := range seeds {
+		seed := testseed.Get(t) + i
+		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
+			t.Parallel()
+			test(t, seed)
+		})
+	}
+}
+
+func TestStoreThatLosesItsDataNeverPasses(t *testing.T) {
+	t.Parallel()
+	for _, nodes := range []int{1, 5} {
+		t.Run(fmt.Sprint(nodes, " nodes"), func(t *testing.T) {
+			t.Parallel()
+			forSeeds(t, 100, func(t *testing.T, seed uint64) {
+				d := &lossyDisk{forgets: forgetsEverything}
+				m := mistake{node: d.serving(options.LinKV), options: withKills(nodes, seed)}
+				if r, _ := m.run(t, options.LinKV); r.Verdict != checker.Invalid {
+					t.Errorf("the test is %s: %q", r.Verdict, r.Reasons)
+				}
+			})
+		})
+	}
+}
+
+// The followers of plainRaft refuse every request.
+func TestCorrectRaftIsNeverInvalidUnderKills(t *testing.T) {
+	t.Parallel()
+	forSeeds(t, 200, func(t *testing.T, seed uint64) {
+		o := withKills(3+2*int(seed%2), seed).With(Flags{DataFlag: "--data-dir"})
+		r, _ := mistake{options: o}.run(t, options.LinKV)
+		if r.Verdict == checker.Invalid {
+			t.Errorf("the test is %s: %q", r.Verdict, r.Reasons)
+		}
+	})
+}
+
+func TestKillOfAllFollowsRandomKills(t *testing.T) {
+	t.Parallel()
+	const line = "end      end      kill       all"
+	test := func(o Flags) (r Result, plan string) {
+		d := &lossyDisk{forgets: forgetsEverything}
+		r, _ = mistake{node: d.serving(options.LinKV), options: o}.run(t, options.LinKV)
+		return r, readFile(t, r.Store, store.FaultsFile)
+	}
+	added := 0
+	for seed := range uint64(8) {
+		o := withKills(3, seed+1).With(Flags{TimeLimit: 4})
+		r, plan := test(o)
+		endsWithAllDown := strings.Contains(plan, "end      kill       n0 n1 n2")
+		if strings.Contains(plan, line) == endsWithAllDown || r.Verdict != checker.Invalid {
+			t.Errorf("seed %d is %s:\n%s", o.Seed, r.Verdict, plan)
+		}
+		if endsWithAllDown {
+			continue
+		}
+		added++
+		if _, typed := test(o.With(Flags{NemesisInterval: 2})); strings.Contains(typed, line) {
+			t.Errorf("seed %d with an interval:\n%s", o.Seed, typed)
+		}
+		o.Nemesis, o.NemesisPlan = "", planOf(t, plan)
+		if again, _ := test(o); again.Verdict != checker.Invalid {
+			t.Errorf("the plan of seed %d is %s:\n%s", o.Seed, again.Verdict, plan)
+		}
+	}
+	if added == 0 {
+		t.Error("each seed has killed all nodes")
+	}
+}
+
+func TestKillAfterTheLoadCountsAsAFault(t *testing.T) {
+	t.Parallel()
+	o := Flags{NemesisPlan: planOf(t, "end end kill all")}
+	r, text := mistake{node: restartable(func(*sketch) {}), options: o}.run(t, options.LinKV)
+	if r.Verdict != checker.Valid || r.Faults.Effective["kill"] != 1 {
+		t.Error(text)
+	}
+}
+
+// The first leader takes 4 s, as in Maelstrom's tutorial, and a kill may come before that.
+func TestSlowElectionIsJudgedByWhatItKeeps(t *testing.T) {
+	t.Parallel()
+	forSeeds(t, 200, func(t *testing.T, seed uint64) {
+		o := withKills(1, seed).With(Flags{TimeLimit: []float64{2, 8, 20}[seed%3]})
+		for _, isCorrect := range []bool{true, false} {
+			d, wrong := &lossyDisk{forgets: forgetsEverything}, checker.Valid
+			if isCorrect {
+				d, wrong = &lossyDisk{forgets: forgetsNothing}, checker.Invalid
+			}
+			node := func(n *sketch) {
+				d.serving(options.LinKV)(n)
+				refusingFor(4*time.Second, 11)(n)
+			}
+			r, text := mistake{node: node, options: o}.run(t, options.LinKV)
+			if r.Verdict == wrong {
+				t.Errorf("correct: %v:\n%s", isCorrect, text)
+			}
+		}
+	})
+}
+
+// The only random kill of this seed comes before the first election.
+func TestKillBeforeTheFirstWriteDoesNotReplaceTheLast(t *testing.T) {
+	t.Parallel()
+	serving := (&lossyDisk{forgets: forgetsEverything}).serving(options.LinKV)
+	node := func(n *sketch) {
+		serving(n)
+		refusingFor(4*time.Second, 11)(n)
+	}
+	r, text := mistake{node: node, options: withKills(1, 17)}.run(t, options.LinKV)
+	if r.Verdict != checker.Invalid || r.Faults.Effective["kill"] != 2 {
+		t.Error(text)
+	}
+}
+
+func TestRestartedNodeMustAnswerInWorkloadsWithoutState(t *testing.T) {
+	t.Parallel()
+	for workload, request := range map[string]string{"echo": "echo", "unique-ids": "generate"} {
+		for refuses, want := range map[bool]checker.Verdict{
+			false: checker.Valid, true: checker.Invalid,
+		} {
+			next := 0
+			node := func(n *sketch) {
+				n.on["echo"] = func(m letter) { n.ok(m, fields{"echo": m.body.Get("echo").Str}) }
+				n.on["generate"] = func(m letter) { next++; n.ok(m, fields{"id": next}) }
+				if refuses && n.disk["has run"] != nil {
+					n.on[request] = func(m letter) { n.fail(m, 11) }
+				}
+				n.disk["has run"] = true
+			}
+			o := Flags{NemesisPlan: planOf(t, "1s end kill all"), NodeCount: 1}
+			if r, _ := (mistake{node: node, options: o}).run(t, workload); r.Verdict != want {
+				t.Errorf("%s, refuses %v: %s, %q", workload, refuses, r.Verdict, r.Reasons)
+			}
+		}
+	}
+}
+
+// A pass names what it has not seen, and so does the check of its directory.
+func TestPassNamesTheNodesThatServedNoFinalRead(t *testing.T) {
+	t.Parallel()
+	for plan, want := range map[string]string{
+		"1s 1.1s kill n1": "the data of n1, which refused", "1s end kill n1": "a restart of n1",
+	} {
+		o := Flags{NemesisPlan: planOf(t, plan)}
+		m := mistake{node: restartable(refusingFor(time.Hour, 11)), options: o}
+		r, text := m.run(t, options.LinKV)
+		_, checked := mustCheck(t, bench.CheckOptions{}, r.Store)
+		for _, output := range []string{text, checked, fmt.Sprint(r.Unchecked())} {
+			if !strings.Contains(output, "Not checked: "+want) {
+				t.Errorf("%s:\n%s", plan, output)
+			}
+		}
+	}
+}

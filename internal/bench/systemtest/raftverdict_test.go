@@ -1,0 +1,59 @@
+package systemtest
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"maelraft/internal/bench/checker"
+	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/subject"
+	"maelraft/internal/short"
+)
+
+func isAboutRaft(c report.Cause) bool { return c.Subject.Kind == subject.Raft }
+
+func TestDoubleVoteIsInvalidWithoutAFlag(t *testing.T) {
+	for quirks, want := range map[bool]checker.Verdict{false: checker.Invalid, true: checker.Valid} {
+		o := scenarioOptions(t, "restart-after-vote", 1)
+		o.Raft, o.MaelstromQuirks = false, quirks
+		r, text := mustRun(t, "", o, using(launchPlainRaft("vote-not-saved", plainTimeout, 1)))
+		if r.Verdict != want || r.Official != checker.Valid || r.Strict != checker.Invalid ||
+			!strings.Contains(text, "one-vote-per-term (§5.2)") {
+			t.Errorf("quirks: %v: %s", quirks, text)
+		}
+	}
+}
+
+func TestCorrectRaftsBreakNoRuleUnderFaults(t *testing.T) {
+	for i, option := range append([]string{"plain"}, plainOptions...) {
+		forScenarioSeeds(t, option, func(t *testing.T, seed uint64) {
+			if i > 0 {
+				short.Skip(t, "each row runs a cluster for many virtual seconds")
+			}
+			o := toyOptions(t, 6)
+			o.Nemesis, o.NemesisInterval = "partition,kill,pause", 0.5
+			o.DataFlag, o.Seed, o.Rate = "--data-dir", 100*seed+uint64(i), 20
+			o.NodeCount = 3 + int(o.Seed)%3
+			r, text := mustRun(t, "", o, using(launchPlainRaft(option, plainTimeout, seed)))
+			if len(r.Raft.Findings) > 0 {
+				t.Error(text)
+			}
+		})
+	}
+}
+
+func TestRestartWithoutADirectoryGivesOnlyWarnings(t *testing.T) {
+	o := toyOptions(t, 3)
+	o.Rate, o.NemesisPlan = 20, filepath.Join(t.TempDir(), "plan.txt")
+	if err := os.WriteFile(o.NemesisPlan, []byte("1s 1.5s kill all"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	r, text := mustRun(t, "", o, using(launchPlainRaft("", plainTimeout, 1)))
+	if slices.ContainsFunc(r.Causes, isAboutRaft) ||
+		!strings.Contains(text, "only a warning, because a node may have restarted") {
+		t.Error(text)
+	}
+}

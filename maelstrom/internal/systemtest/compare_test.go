@@ -1,0 +1,57 @@
+package systemtest
+
+import (
+	"encoding/json"
+	"errors"
+	"testing"
+
+	"maelraft/internal/base/cli"
+	"maelraft/maelstrom"
+	"maelraft/maelstrom/service"
+	"maelraft/maelstrom/transport"
+)
+
+// exitCodeOfCompare starts a node for each initial state, and runs status --compare once they
+// serve.
+func exitCodeOfCompare(t *testing.T, firstItems ...string) int {
+	ids := three[:len(firstItems)]
+	s := newSite(t, ids...)
+	s.node.SnapshotEntries = 0 // a snapshot could replace the state that differs
+	// On a busy machine, the site's short timeout replaces the leader during its comparison.
+	s.node.MinElectionTimeout = 3000
+	for i, id := range ids {
+		queue := queueService()
+		queue.New = func() service.Machine[queueCommand, queueResult] {
+			return &userQueue{items: []json.RawMessage{[]byte(firstItems[i])}}
+		}
+		s.run = serverOf(queue)
+		s.start(id)
+	}
+	for _, id := range ids {
+		node := s.await(id, func(status transport.Status) bool {
+			for _, link := range status.Links {
+				if !link.Receives {
+					return false
+				}
+			}
+			return status.Up
+		})
+		node.Ask(t.Context(), []byte(`{"type":"push","item":1}`))
+		_ = node.Close()
+	}
+	exit := &cli.ExitError{}
+	err := maelstrom.StatusCommand{Addresses: s.peers[:1], Compare: true}.Run()
+	if err != nil && !errors.As(err, &exit) {
+		t.Fatal(err)
+	}
+	return exit.Code
+}
+
+func TestExitCodeOfStatusCompare(t *testing.T) {
+	t.Parallel()
+	for want, firstItems := range [][]string{{"0", "0", "0"}, {"0", "0", "7"}, {"0"}} {
+		if got := exitCodeOfCompare(t, firstItems...); got != want {
+			t.Errorf("first items %v: exit code %d, want %d", firstItems, got, want)
+		}
+	}
+}
