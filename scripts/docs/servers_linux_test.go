@@ -62,7 +62,7 @@ func (g etcdGuide) test(flags string) gjson.Result {
 func TestVerdictsOnEtcd(t *testing.T) {
 	g := newEtcdGuide(t)
 	count := func(reads, verdict string) int {
-		const faults = "--nemesis partition,kill,power-cut --time-limit 30 --parallel 4"
+		const faults = "--nemesis partition,kill,power-cut --time-limit 60 --parallel 5"
 		result := g.test(fmt.Sprintf("%s --seeds 1..%d", faults, *serverSeeds))
 		counts := map[string]int{}
 		for _, test := range result.Get("stages.0.tests").Array() {

@@ -12,8 +12,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"maelraft/internal/base/cli"
-	"maelraft/internal/base/proc"
+	"maelraft/internal/base/sockets"
+	"maelraft/maelstrom/cli"
 )
 
 // insideVariable is set in the process that has entered the namespaces.
@@ -24,7 +24,8 @@ const insideVariable = "MAELRAFT_WRAPPED"
 func Run(c Config) error {
 	if os.Getenv(insideVariable) != "" {
 		runtime.GOMAXPROCS(1) // waking a second thread takes longer than a frame does
-		in, out := proc.Pollable(os.Stdin, os.O_RDONLY), proc.Pollable(os.Stdout, os.O_WRONLY)
+		in := sockets.DirectStream(os.Stdin, os.O_RDONLY)
+		out := sockets.DirectStream(os.Stdout, os.O_WRONLY)
 		return errors.Join(os.Unsetenv(insideVariable), serve(c, in, out))
 	}
 	runtime.LockOSThread() // the child is killed when the thread that has started it ends

@@ -8,11 +8,11 @@ import (
 	"fmt"
 	"io"
 	"net/netip"
-	"os"
 	"slices"
 	"sync"
 
 	"maelraft/internal/base/proc"
+	"maelraft/internal/base/sockets"
 	"maelraft/internal/bench/cluster/protocol"
 )
 
@@ -36,7 +36,7 @@ type message struct {
 type node struct {
 	id    string
 	peers map[netip.Addr]string
-	out   *os.File    // takes whole lines, from several goroutines
+	out   *output
 	queue chan []byte // of the lines for the client
 	end   context.CancelCauseFunc
 
@@ -45,7 +45,7 @@ type node struct {
 }
 
 // serve runs a node in the present namespace, until its input ends or one of its programs exits.
-func serve(c Config, in, out *os.File) error {
+func serve(c Config, in io.Reader, out io.Writer) error {
 	lines := bufio.NewReader(in)
 	line, init, err := awaitInit(lines)
 	if err != nil {
@@ -63,14 +63,14 @@ func serve(c Config, in, out *os.File) error {
 	ctx, end := context.WithCancelCause(context.Background())
 	defer end(nil)
 	n := &node{
-		id: members[index], peers: map[netip.Addr]string{}, out: out,
+		id: members[index], peers: map[netip.Addr]string{}, out: newOutput(out),
 		queue: make(chan []byte, maxQueued), end: end,
 	}
 	for i, name := range members {
 		n.peers[addressOf(i)] = name
 	}
 	n.queue <- line
-	t := newTunnel(link, n.sendFrame)
+	t := newTunnel(sockets.DirectPipe(link), n.sendFrame)
 	go t.repeat(ctx)
 	go func() { end(t.forward()) }()
 	go func() {
@@ -131,7 +131,12 @@ func (n *node) sendFrame(p packet, frame []byte) {
 	if p.to.Port() != 0 {
 		m.Body.Ports = fmt.Sprintf("%d to %d", p.from.Port(), p.to.Port())
 	}
-	if err := json.NewEncoder(n.out).Encode(m); err != nil {
+	line, _ := json.Marshal(m) // it has only strings and bytes
+	write := n.out.Write
+	if p.isOnlyAck { // half of all packets
+		write = n.out.writeSoon
+	}
+	if _, err := write(append(line, '\n')); err != nil {
 		n.end(err)
 	}
 }

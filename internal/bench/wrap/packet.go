@@ -18,6 +18,7 @@ type packet struct {
 	from, to       netip.AddrPort // the ports are 0 unless it is TCP
 	seq, ack       uint32
 	isAck, isReset bool // the flags of TCP
+	isOnlyAck      bool // it has no other flag, and no data
 }
 
 // parsePacket reports false if a frame is too short to have addresses.
@@ -41,6 +42,7 @@ func parsePacket(frame []byte) (p packet, ok bool) {
 		fromPort, toPort = binary.BigEndian.Uint16(tcp), binary.BigEndian.Uint16(tcp[2:])
 		p.seq, p.ack = binary.BigEndian.Uint32(tcp[4:]), binary.BigEndian.Uint32(tcp[8:])
 		p.isAck, p.isReset = tcp[13]&flagACK != 0, tcp[13]&flagRST != 0
+		p.isOnlyAck = tcp[13] == flagACK && len(tcp) == 4*int(tcp[12]>>4)
 	}
 	p.from = netip.AddrPortFrom(netip.AddrFrom4([4]byte(ip[12:])), fromPort)
 	p.to = netip.AddrPortFrom(netip.AddrFrom4([4]byte(ip[16:])), toPort)

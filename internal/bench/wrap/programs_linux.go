@@ -107,7 +107,7 @@ func usesTCP() bool {
 }
 
 // start starts a program in a directory, and copies its output.
-func (n *node) start(dir string, words []string, stdout *os.File) (*proc.Process, error) {
+func (n *node) start(dir string, words []string, stdout io.Writer) (*proc.Process, error) {
 	path, err := findProgram(words[0])
 	if err != nil {
 		return nil, err
@@ -154,7 +154,7 @@ func killChildren() (found bool) {
 }
 
 // copyLines writes whole lines, so that those of other programs come between them.
-func copyLines(to *os.File, from io.Reader) {
+func copyLines(to io.Writer, from io.Reader) {
 	lines := bufio.NewReader(from)
 	for {
 		line, err := lines.ReadBytes('\n')

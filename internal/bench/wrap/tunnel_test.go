@@ -21,6 +21,7 @@ func tcpFrame(from, to int, port uint16, flags byte, seq, acked uint32) []byte {
 	binary.BigEndian.PutUint16(tcp[2:], port)
 	binary.BigEndian.PutUint32(tcp[4:], seq)
 	binary.BigEndian.PutUint32(tcp[8:], acked)
+	tcp[12] = 5 << 4 // the words of its header
 	tcp[13] = flags
 	return frame
 }
@@ -61,6 +62,15 @@ func TestWhatIsRepeated(t *testing.T) {
 		}
 		if !bytes.Equal(got, c.want) {
 			t.Errorf("%s: got %x, want %x", name, got, c.want)
+		}
+	}
+}
+
+func TestOnlyABareAcknowledgementMayWait(t *testing.T) {
+	bare := tcpFrame(0, 1, 80, ack, 1, 1)
+	for i, frame := range [][]byte{bare, append(bare, 'x'), tcpFrame(0, 1, 80, syn|ack, 1, 1)} {
+		if p, _ := parsePacket(frame); p.isOnlyAck != (i == 0) {
+			t.Errorf("frame %d: %+v", i, p)
 		}
 	}
 }

@@ -1,4 +1,4 @@
-package proc
+package sockets
 
 import (
 	"io"
@@ -16,7 +16,7 @@ func TestPollablePipe(t *testing.T) {
 	defer r.Close()
 	_, _ = w.WriteString("a line\n")
 	_ = w.Close()
-	again := Pollable(r, os.O_RDONLY)
+	again := pollable(r, os.O_RDONLY)
 	if again == r {
 		t.Fatal("the pipe was not opened again")
 	}
@@ -36,7 +36,7 @@ func TestPollableOutput(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer r.Close()
-	again := Pollable(w, os.O_WRONLY)
+	again := pollable(w, os.O_WRONLY)
 	_ = w.Close()
 	if err := again.SetWriteDeadline(time.Time{}); err != nil {
 		t.Error(err)

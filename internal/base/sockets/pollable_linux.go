@@ -1,4 +1,4 @@
-package proc
+package sockets
 
 import (
 	"fmt"
@@ -6,10 +6,10 @@ import (
 	"syscall"
 )
 
-// Pollable opens stdin or stdout again, without blocking, if it is a pipe. A goroutine that waits
+// pollable opens stdin or stdout again, without blocking, if it is a pipe. A goroutine that waits
 // for the pipe then frees its thread at once. Changing the mode of the original would affect the
 // other processes that have inherited it.
-func Pollable(f *os.File, mode int) *os.File {
+func pollable(f *os.File, mode int) *os.File {
 	info, err := f.Stat()
 	if err != nil || info.Mode()&os.ModeNamedPipe == 0 {
 		return f
