@@ -12,8 +12,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"maelraft/internal/base/cli"
 	"maelraft/internal/base/sockets"
-	"maelraft/maelstrom/cli"
 )
 
 // insideVariable is set in the process that has entered the namespaces.
