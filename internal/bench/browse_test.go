@@ -16,8 +16,8 @@ import (
 	"maelraft/internal/base/cli"
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/options"
+	"maelraft/internal/bench/result/resultfile"
 	"maelraft/internal/bench/store"
-	"maelraft/internal/bench/store/resultfile"
 )
 
 func TestServeHasMaelstromsFlags(t *testing.T) {

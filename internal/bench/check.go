@@ -13,12 +13,13 @@ import (
 	"maelraft/internal/base/printable"
 	"maelraft/internal/bench/check"
 	"maelraft/internal/bench/checker"
-	"maelraft/internal/bench/figures"
 	"maelraft/internal/bench/judge"
 	"maelraft/internal/bench/options"
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/result"
+	"maelraft/internal/bench/result/wording"
 	"maelraft/internal/bench/series/exit"
-	"maelraft/internal/bench/wording"
+	"maelraft/internal/bench/summary"
+	"maelraft/internal/bench/terminal"
 )
 
 // CheckOptions are the flags of maelraft check. The scripts cannot import package check.
@@ -52,7 +53,7 @@ func Check(ctx context.Context, opts CheckOptions, stdout io.Writer) (CheckResul
 			return CheckResult{}, err
 		}
 	}
-	out := report.NewPrinter(stdout, opts.Quiet)
+	out := terminal.NewPrinter(stdout, opts.Quiet)
 	r := CheckResult{Verdict: checker.Valid, Official: checker.Valid, Strict: checker.Valid}
 	for _, from := range sources {
 		h, err := from.Check(ctx, opts)
@@ -77,37 +78,38 @@ func describeHistory(h check.Result) string {
 	total := printable.Count(h.Figures.Operations.Total, "operation", "operations")
 	printable.Fprintf(&b, "%s: %s\n", h.File, total)
 	if h.Figures.Operations.Total > 0 {
-		report.WriteCounts(&b, h.Figures.Operations, h.Figures.ByFunction)
+		terminal.WriteCounts(&b, h.Figures.Operations, h.Figures.ByFunction)
 	}
 	for _, note := range h.Notes {
 		printable.Fprintf(&b, "Note: %s\n", note)
 	}
-	report.WriteCheckedAs(&b, h.Checked, h.Quirks, cmp.Or(h.Tool, "Maelstrom"))
-	report.WriteRaft(&b, h.Raft)
-	h.Causes.Write(&b, h.Quirks, cmp.Or(h.Tool, "Maelstrom"))
+	terminal.WriteCheckedAs(&b, h.Checked, h.Quirks, cmp.Or(h.Tool, "Maelstrom"))
+	terminal.WriteRaft(&b, h.Raft)
+	terminal.WriteCauses(h.Causes, &b, h.Quirks, cmp.Or(h.Tool, "Maelstrom"))
 	officially := h.Raft.OfficialLabel()
 	if h.Tool != "" {
 		officially = "as " + h.Tool + " judges"
 	}
-	verdicts := report.Verdicts(h.Official, h.Strict, officially, "as judged strictly")
+	verdicts := terminal.Verdicts(h.Official, h.Strict, officially, "as judged strictly")
 	printable.Fprintf(&b, "Verdict: %s\n", verdicts)
 	return b.String()
 }
 
 // answer returns the answer for the worst history that has the verdict of the whole check.
-func (r CheckResult) answer() report.Answer {
-	a := report.Answer{Verdict: r.Verdict, DetailsAbove: true}
+func (r CheckResult) answer() summary.Answer {
+	a := summary.Answer{Verdict: r.Verdict, DetailsAbove: true}
 	alike := slices.DeleteFunc(slices.Clone(r.Histories), func(h check.Result) bool {
 		return h.Verdict != r.Verdict
 	})
-	h := judge.Worst(alike, func(h check.Result) report.Finding { return h.FirstFinding() })
+	h := judge.Worst(alike,
+		func(h check.Result) result.Finding { return summary.FirstFinding(h.Result) })
 	a.Finding = h.Explained
 	if r.Verdict == checker.Valid {
 		a.Unchecked = r.unchecked()
-		a.Notes = append(figures.Texts(a.Unchecked), r.remarks()...)
+		a.Notes = append(summary.Texts(a.Unchecked), r.remarks()...)
 	} else {
-		a.Notes = append(h.Unserved.TimeoutNotes(),
-			h.Causes.Besides(h.Explained, h.Quirks)...)
+		a.Notes = append(summary.TimeoutNotes(h.Unserved),
+			summary.Besides(h.Causes, h.Explained, h.Quirks)...)
 	}
 	if len(r.Histories) > 1 {
 		a.Scope = fmt.Sprintf("for %d of %d histories", len(alike), len(r.Histories))
@@ -130,17 +132,17 @@ func (r CheckResult) answer() report.Answer {
 
 // remarks returns report.Result.Remarks for all histories together.
 func (r CheckResult) remarks() []string {
-	var sum report.Result
+	var sum result.Result
 	for _, h := range r.Histories {
 		sum.Unserved.Add(h.Unserved)
 		sum.NullLists += h.NullLists
 	}
-	return sum.Remarks()
+	return summary.Remarks(sum)
 }
 
 // unchecked returns what the tests of the stored runs have not covered, without repetitions.
-func (r CheckResult) unchecked() (all []figures.Unchecked) {
-	isListed := map[figures.Unchecked]bool{}
+func (r CheckResult) unchecked() (all []result.Unchecked) {
+	isListed := map[result.Unchecked]bool{}
 	for _, h := range r.Histories {
 		for _, u := range h.NotChecked {
 			if !isListed[u] {

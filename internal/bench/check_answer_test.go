@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"maelraft/internal/base/printable"
+	"maelraft/internal/bench/result/resultfile"
 	"maelraft/internal/bench/store"
-	"maelraft/internal/bench/store/resultfile"
 )
 
 // lastScreenOfCheck returns the rows that a terminal of 80x24 shows above the next prompt.

@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"maelraft/internal/bench/checker"
+	"maelraft/internal/bench/result/resultfile"
 	"maelraft/internal/bench/store"
-	"maelraft/internal/bench/store/resultfile"
 	"maelraft/scripts/compat"
 )
 

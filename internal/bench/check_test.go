@@ -14,9 +14,9 @@ import (
 
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/history"
-	"maelraft/internal/bench/report"
 	"maelraft/internal/bench/series/exit"
 	"maelraft/internal/bench/store"
+	"maelraft/internal/bench/terminal"
 )
 
 // TestOfficialHistories compares our verdicts with those of the official
@@ -97,31 +97,31 @@ func TestCheckReports(t *testing.T) {
 		last  string
 		words []string
 	}{
-		{"valid", CheckOptions{Files: []string{valid}}, exit.Valid, report.LineValid, []string{
+		{"valid", CheckOptions{Files: []string{valid}}, exit.Valid, terminal.LineValid, []string{
 			valid + ": 2 operations\n", "Checker: no anomalies found\n", "Verdict: valid\n",
 		}},
-		{"strictly invalid", CheckOptions{Files: []string{lie}}, exit.Invalid, report.LineInvalid, []string{
+		{"strictly invalid", CheckOptions{Files: []string{lie}}, exit.Invalid, terminal.LineInvalid, []string{
 			"key-does-not-exist 1", "no anomalies found by Maelstrom's rules, anomalies found by the strict rules\n", "read: no such key",
 			"Not valid: not-linearizable (1)",
 		}},
-		{"strictly invalid, with quirks", CheckOptions{Files: []string{lie}, MaelstromQuirks: true}, exit.Valid, report.LineValid, []string{
+		{"strictly invalid, with quirks", CheckOptions{Files: []string{lie}, MaelstromQuirks: true}, exit.Valid, terminal.LineValid, []string{
 			"read: no such key", "Not valid if judged strictly: ", "Verdict: valid as Maelstrom judges, invalid as judged strictly",
 		}},
-		{"invalid", CheckOptions{Files: []string{stale}, MaelstromQuirks: true}, exit.Invalid, report.LineInvalid, []string{
+		{"invalid", CheckOptions{Files: []string{stale}, MaelstromQuirks: true}, exit.Invalid, terminal.LineInvalid, []string{
 			"Checker: anomalies found\n", "write 2: ok", "read 1: ok",
 		}},
-		{"no success", CheckOptions{Files: []string{useless}}, exit.Invalid, report.LineInvalid, []string{
+		{"no success", CheckOptions{Files: []string{useless}}, exit.Invalid, terminal.LineInvalid, []string{
 			"Checker: no anomalies found\n", "no cas operation succeeded (1 tried)",
 		}},
-		{"nothing", CheckOptions{Files: []string{empty}}, exit.Unknown, report.LineUnknown, []string{"no operation was issued"}},
-		{"the worst counts", CheckOptions{Files: []string{valid, stale, empty}}, exit.Invalid, report.LineInvalid, []string{valid, stale, empty}},
+		{"nothing", CheckOptions{Files: []string{empty}}, exit.Unknown, terminal.LineUnknown, []string{"no operation was issued"}},
+		{"the worst counts", CheckOptions{Files: []string{valid, stale, empty}}, exit.Invalid, terminal.LineInvalid, []string{valid, stale, empty}},
 		{
 			"models unknown",
 			CheckOptions{Files: []string{"workload/rwregister/testdata/txn-rw-register-parrot.edn.gz"}},
-			exit.Invalid, report.LineInvalid,
+			exit.Invalid, terminal.LineInvalid,
 			[]string{"Note: transactions are checked against strict-serializable because"},
 		},
-		{"quiet", CheckOptions{Files: []string{stale, valid}, Quiet: true}, exit.Invalid, report.LineInvalid, nil},
+		{"quiet", CheckOptions{Files: []string{stale, valid}, Quiet: true}, exit.Invalid, terminal.LineInvalid, nil},
 	} {
 		var out bytes.Buffer
 		r, err := Check(t.Context(), c.opts, &out)

@@ -1,15 +1,10 @@
-// Package bench tests a node written in any language, as `maelstrom test` does but without a
-// JVM. It starts several copies of a program, exchanges Maelstrom's JSON lines with them over stdin
-// and stdout, routes their messages with latency and faults, issues client operations, and checks
-// the history. The manual is in docs/bench/testing.md and docs/bench/checking.md. This package is
-// for maelraft's own use.
+// Package bench tests a node written in any language, as `maelstrom test` does but without a JVM.
+// It starts several copies of a program, exchanges Maelstrom's JSON lines with them over stdin and
+// stdout, routes their messages with latency and faults, issues client operations, and checks the
+// history. The manual is in docs/bench/testing.md and docs/bench/checking.md.
 //
-// The bench treats nodes as black boxes, so it must not import maelraft/raft, maelraft/kv or
-// maelraft/maelstrom.
-//
-// This package has the commands. The work is done by layers in internal/.
-// docs/develop/architecture.md follows a test through them, and says where to add a flag, a
-// finding, a challenge or a workload.
+// This package has the commands. docs/develop/architecture.md describes the folders below it,
+// follows a test through them, and says where to add a flag, a fault, a finding or a workload.
 //
 // All random choices derive from the seed through independent streams. The k-th operation, the
 // k-th delay of a link and the fault schedule depend only on the seed. The interleaving also

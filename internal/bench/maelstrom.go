@@ -15,9 +15,9 @@ import (
 	"maelraft/internal/base/suggest"
 	"maelraft/internal/bench/options"
 	"maelraft/internal/bench/options/shell"
+	"maelraft/internal/bench/options/spec"
 	"maelraft/internal/bench/series"
 	"maelraft/internal/bench/series/exit"
-	"maelraft/internal/bench/spec"
 )
 
 // maelstromName is the name under which the binary replaces the official tool.

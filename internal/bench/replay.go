@@ -16,8 +16,8 @@ import (
 	"maelraft/internal/bench/cluster/protocol"
 	"maelraft/internal/bench/history"
 	"maelraft/internal/bench/options"
-	"maelraft/internal/bench/report"
 	"maelraft/internal/bench/store/safefile"
+	"maelraft/internal/bench/terminal"
 	"maelraft/internal/bench/virtual"
 	"maelraft/internal/bench/virtual/replay"
 )
@@ -42,7 +42,7 @@ func (ReplayCommand) Help() string {
 // Run plays a stored schedule. kong calls it.
 func (c ReplayCommand) Run() error { return c.Output.run(c.replay) }
 
-func (c ReplayCommand) replay(ctx context.Context, out *report.Printer, s *virtualSummary) error {
+func (c ReplayCommand) replay(ctx context.Context, out *terminal.Printer, s *virtualSummary) error {
 	schedule, err := readSchedule(c.File)
 	if err != nil {
 		return err

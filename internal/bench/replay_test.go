@@ -10,7 +10,7 @@ import (
 	"maelraft/internal/base/printable"
 	"maelraft/internal/bench/options"
 	"maelraft/internal/bench/options/shell"
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/terminal"
 	"maelraft/internal/bench/virtual"
 	"maelraft/internal/bench/virtual/replay"
 	"maelraft/internal/short"
@@ -23,15 +23,15 @@ func TestStackTraceLeavesTheStoryOnTheScreen(t *testing.T) {
 	t.Parallel()
 	const firstWake = `{"version":1,"seed":1,"nodes":3,
 "actions":[{"id":1,"do":"wake","node":"n1"}]}`
-	terminal := printable.Screen{Columns: 80, Rows: 24}
+	screen := printable.Screen{Columns: 80, Rows: 24}
 	for _, c := range []struct {
 		name, crash string
 		screen      printable.Screen
 		hasTrace    bool
 	}{
 		{"pipe", `raise ValueError("oops")`, printable.Screen{}, true},
-		{"terminal", `raise ValueError("oops")`, terminal, false},
-		{"no exception", `sys.exit("oops")`, terminal, false},
+		{"terminal", `raise ValueError("oops")`, screen, false},
+		{"no exception", `sys.exit("oops")`, screen, false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			command := ReplayCommand{
@@ -43,7 +43,7 @@ func TestStackTraceLeavesTheStoryOnTheScreen(t *testing.T) {
 				strings.Builder
 				printable.Screen
 			}{Screen: c.screen}
-			err := command.replay(t.Context(), report.NewPrinter(&out, false), &virtualSummary{})
+			err := command.replay(t.Context(), terminal.NewPrinter(&out, false), &virtualSummary{})
 			if err != nil {
 				t.Fatal(err)
 			}

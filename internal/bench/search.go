@@ -13,7 +13,7 @@ import (
 	"maelraft/internal/base/printable"
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/options"
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/terminal"
 	"maelraft/internal/bench/virtual"
 	"maelraft/internal/bench/virtual/replay"
 	"maelraft/internal/bench/virtual/search"
@@ -42,7 +42,7 @@ func (SearchCommand) Help() string {
 // Run searches, and stores what it finds. kong calls it.
 func (c SearchCommand) Run() error { return c.Output.run(c.search) }
 
-func (c SearchCommand) search(ctx context.Context, out *report.Printer, s *virtualSummary) error {
+func (c SearchCommand) search(ctx context.Context, out *terminal.Printer, s *virtualSummary) error {
 	program, err := c.Output.program(c.Bin, c.DataFlag, c.RaftNames, c.NodeArgs)
 	if err != nil {
 		return err

@@ -7,7 +7,8 @@ import (
 
 	"maelraft/internal/base/printable"
 	"maelraft/internal/bench/raft/raftcheck"
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/summary"
+	"maelraft/internal/bench/terminal"
 	"maelraft/internal/bench/virtual/search"
 )
 
@@ -19,7 +20,7 @@ const (
 
 // sayCoverage says what a search without a finding has shown, and what it has not. drift is in
 // percent.
-func sayCoverage(out *report.Printer, o search.Outcome, c search.Coverage, drift int) {
+func sayCoverage(out *terminal.Printer, o search.Outcome, c search.Coverage, drift int) {
 	out.Say("")
 	clusters := printable.Count(o.Clusters-o.RetryClusters, "cluster", "clusters")
 	if o.RetryClusters > 0 {
@@ -28,7 +29,7 @@ func sayCoverage(out *report.Printer, o search.Outcome, c search.Coverage, drift
 	out.Say("Played: %s with %s and %s.", clusters,
 		printable.Count(o.Actions, "action", "actions"),
 		printable.Count(o.Served, "served request", "served requests"))
-	for _, note := range o.Unserved.Notes() {
+	for _, note := range summary.UnservedNotes(o.Unserved) {
 		out.Say("%s", note)
 	}
 	out.Say("Seen: %s.", c.List())

@@ -7,7 +7,7 @@ import (
 	"maelraft/internal/base/printable"
 	"maelraft/internal/bench/figures"
 	"maelraft/internal/bench/raft/raftcheck"
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/terminal"
 	"maelraft/internal/bench/virtual"
 	"maelraft/internal/bench/virtual/search"
 )
@@ -28,7 +28,7 @@ func TestCoverageFitsTheScreen(t *testing.T) {
 			search.Gap{Rules: raftcheck.RuleNames()[:4+n%10], Clusters: 1000, Why: why})
 	}
 	var text strings.Builder
-	sayCoverage(report.NewPrinter(&text, false), o, c, virtual.MaxDrift)
+	sayCoverage(terminal.NewPrinter(&text, false), o, c, virtual.MaxDrift)
 	screen := printable.Screen{Columns: 80, Rows: 24}
 	const verdictAndPrompt = 3
 	summary := screen.Fit(strings.TrimSpace(text.String())) + "\n"

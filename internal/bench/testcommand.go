@@ -12,9 +12,9 @@ import (
 	"maelraft/internal/base/signals"
 	"maelraft/internal/bench/options"
 	"maelraft/internal/bench/options/shell"
-	"maelraft/internal/bench/report"
 	"maelraft/internal/bench/series"
 	"maelraft/internal/bench/series/exit"
+	"maelraft/internal/bench/terminal"
 )
 
 // TestCommand is the command line of maelraft test.
@@ -99,7 +99,7 @@ func reportError(answerTo *os.File, err error) {
 func (t TestCommand) warnOfIgnoredPlans(given []string, w io.Writer) {
 	const flag = "--nemesis-plan"
 	if i := slices.Index(given, flag); i >= 0 && slices.Contains(given[i+1:], flag) {
-		report.NewPrinter(w, false).Say("WARN %s is repeated, and only the last one counts: %s. "+
+		terminal.NewPrinter(w, false).Say("WARN %s is repeated, and only the last one counts: %s. "+
 			"To combine plans, put their lines in one file.", flag, t.NemesisPlan)
 	}
 }

@@ -17,9 +17,10 @@ import (
 	"maelraft/internal/bench/figures"
 	"maelraft/internal/bench/options"
 	"maelraft/internal/bench/options/shell"
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/result"
 	"maelraft/internal/bench/series/exit"
 	"maelraft/internal/bench/store"
+	"maelraft/internal/bench/terminal"
 	"maelraft/internal/bench/virtual"
 	"maelraft/internal/bench/virtual/replay"
 	"maelraft/internal/bench/virtual/search"
@@ -75,7 +76,7 @@ type findingSummary struct {
 }
 
 // virtualCommand does the work of a command, and records its outcome in the summary.
-type virtualCommand func(context.Context, *report.Printer, *virtualSummary) error
+type virtualCommand func(context.Context, *terminal.Printer, *virtualSummary) error
 
 // run runs a command, prints its verdict, and returns what ends the process.
 func (o virtualOutput) run(command virtualCommand) error {
@@ -85,7 +86,7 @@ func (o virtualOutput) run(command virtualCommand) error {
 	if o.JSON {
 		text = os.Stderr
 	}
-	out, begun := report.NewPrinter(text, o.Quiet), time.Now()
+	out, begun := terminal.NewPrinter(text, o.Quiet), time.Now()
 	summary := virtualSummary{Verdict: checker.Unknown}
 	err := command(ctx, out, &summary)
 	if virtual.Is(err, virtual.NotOptedIn) {
@@ -147,7 +148,7 @@ func describeProgram(program virtual.Config) string {
 }
 
 // tell prints the story of a run, and records its finding.
-func (s *virtualSummary) tell(out *report.Printer, r *replay.Run) {
+func (s *virtualSummary) tell(out *terminal.Printer, r *replay.Run) {
 	out.Say("")
 	for _, line := range append(r.Steps(), r.Outcome(out.Brief())...) {
 		out.Say("  %s", line)
@@ -163,34 +164,34 @@ func (s *virtualSummary) tell(out *report.Printer, r *replay.Run) {
 // conclude says why a run is inconclusive, stores it, and records its verdict. A write error is
 // only a warning, as in a test.
 func (s *virtualSummary) conclude(
-	out *report.Printer, r *replay.Run, inconclusive []string, root, origin string,
+	out *terminal.Printer, r *replay.Run, inconclusive []string, root, origin string,
 ) {
 	sayInconclusive(out, inconclusive)
-	result := r.Judge(s.Seed, nil, inconclusive)
-	s.Verdict, s.Reasons = result.Verdict, result.Reasons
-	sayAdvice(out, r.Advice(result))
+	judged := r.Judge(s.Seed, nil, inconclusive)
+	s.Verdict, s.Reasons = judged.Verdict, judged.Reasons
+	sayAdvice(out, r.Advice(judged))
 	out.Say("")
-	if err := r.Store(root, &result, origin); err != nil {
+	if err := r.Store(root, &judged, origin); err != nil {
 		return // Store has printed the warning
 	}
 	if r.Summary().Crashed {
-		out.Say("Logs:   %s", filepath.Join(result.Store, store.LogsDir))
+		out.Say("Logs:   %s", filepath.Join(judged.Store, store.LogsDir))
 	}
-	out.Say("Report: %s", filepath.Join(result.Store, report.PageFile))
-	out.Say("Replay: %s", result.Command)
-	dir, _ := filepath.Abs(result.Store) // after an error, the relative path has to do
-	s.Store, s.Command = cmp.Or(dir, result.Store), result.Command
-	s.Report = filepath.Join(s.Store, report.PageFile)
+	out.Say("Report: %s", filepath.Join(judged.Store, result.PageFile))
+	out.Say("Replay: %s", judged.Command)
+	dir, _ := filepath.Abs(judged.Store) // after an error, the relative path has to do
+	s.Store, s.Command = cmp.Or(dir, judged.Store), judged.Command
+	s.Report = filepath.Join(s.Store, result.PageFile)
 	s.Schedule = filepath.Join(s.Store, replay.ScheduleFile)
 }
 
-func sayInconclusive(out *report.Printer, reasons []string) {
+func sayInconclusive(out *terminal.Printer, reasons []string) {
 	for _, why := range reasons {
 		out.Say("Inconclusive: %s", why)
 	}
 }
 
-func sayAdvice(out *report.Printer, advice string) {
+func sayAdvice(out *terminal.Printer, advice string) {
 	if advice == "" {
 		return
 	}

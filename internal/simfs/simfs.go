@@ -1,5 +1,5 @@
 // Package simfs is an in-memory directory for testing package wal. It can fail at any call, and
-// enumerates the states that a power failure may leave. This package is for maelraft's own use.
+// enumerates the states that a power failure may leave.
 //
 // Each call that modifies the directory is a step. A test can make a step fail with any error, or
 // cut the power during it. In that case the step may or may not have taken effect, and later steps

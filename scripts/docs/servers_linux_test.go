@@ -62,8 +62,8 @@ func (g etcdGuide) test(flags string) gjson.Result {
 func TestVerdictsOnEtcd(t *testing.T) {
 	g := newEtcdGuide(t)
 	count := func(reads, verdict string) int {
-		const faults = "--nemesis partition,kill,power-cut --time-limit 60 --parallel 5"
-		result := g.test(fmt.Sprintf("%s --seeds 1..%d", faults, *serverSeeds))
+		const faults = "--nemesis partition,kill,power-cut --nemesis-interval 5 --time-limit 60"
+		result := g.test(fmt.Sprintf("%s --seeds 1..%d --parallel 5", faults, *serverSeeds))
 		counts := map[string]int{}
 		for _, test := range result.Get("stages.0.tests").Array() {
 			counts[test.Get("verdict").Str]++

@@ -1,6 +1,5 @@
 // Package cli is the command-line plumbing that maelraft shares with the programs built on
-// maelstrom.Main: parsing with kong, errors, exit codes and signals. This package is for maelraft's
-// own use.
+// maelstrom.Main: parsing with kong, errors, exit codes and signals.
 package cli
 
 import (

@@ -1,5 +1,4 @@
-// Package fair provides a queue that shares throughput fairly between small and large items. This
-// package is for maelraft's own use.
+// Package fair provides a queue that shares throughput fairly between small and large items.
 package fair
 
 import (

@@ -1,7 +1,6 @@
 // Package logs provides a node's logger, both under Maelstrom and in a real cluster. Logging must
 // not harm the node: values are truncated whatever a client sends, repeated messages are
-// rate-limited, and a slow reader of the log never blocks the caller. This package is for
-// maelraft's own use.
+// rate-limited, and a slow reader of the log never blocks the caller.
 package logs
 
 import (

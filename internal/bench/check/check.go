@@ -16,23 +16,24 @@ import (
 	"maelraft/internal/bench/history"
 	"maelraft/internal/bench/judge"
 	"maelraft/internal/bench/options"
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/result"
+	"maelraft/internal/bench/result/resultfile"
 	"maelraft/internal/bench/store"
 	"maelraft/internal/bench/store/browse"
-	"maelraft/internal/bench/store/resultfile"
+	"maelraft/internal/bench/summary"
 )
 
 // Result is the outcome for one history.
 type Result struct {
-	report.Result // has the verdicts and the findings, and the counts of the operations
+	result.Result // has the verdicts and the findings, and the counts of the operations
 
 	File  string
 	Notes []string
 	// NotChecked is what the test of a stored run has not covered.
-	NotChecked []figures.Unchecked
+	NotChecked []result.Unchecked
 	Tool       string // whose verdict the official one is, if not Maelstrom's
 	// Explained is what to show for the first finding, with advice if there is any.
-	Explained report.Finding
+	Explained result.Finding
 }
 
 // Source is a history to check.
@@ -119,7 +120,7 @@ func (s Source) Check(ctx context.Context, opts Options) (Result, error) {
 	}
 	r.Notes, r.Unserved, r.NullLists = h.Remarks, judge.CountUnserved(h), judge.CountNullLists(h)
 	r.Figures.Operations, r.Figures.ByFunction = figures.Count(h.Ops)
-	r.Explained = diagnosis.NameKills(h, r.FirstFinding())
+	r.Explained = diagnosis.NameKills(h, summary.FirstFinding(r.Result))
 	if s.run != nil && !opts.Raft && !opts.hasOtherModels(h) {
 		r.Explained = s.run.explained(r.Explained)
 	}

@@ -14,7 +14,7 @@ import (
 	"maelraft/internal/bench/cluster/network"
 	"maelraft/internal/bench/history"
 	"maelraft/internal/bench/options"
-	"maelraft/internal/bench/store/resultfile"
+	"maelraft/internal/bench/result/resultfile"
 	"maelraft/internal/bench/workload"
 )
 

@@ -14,7 +14,7 @@ import (
 	"maelraft/internal/bench/history"
 	"maelraft/internal/bench/judge"
 	"maelraft/internal/bench/options"
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/result"
 	"maelraft/internal/bench/store/browse"
 )
 
@@ -134,10 +134,10 @@ func addJepsenRun(s *judge.Stored, dir string, t recordedTest) (err error) {
 
 // remarkOnJepsenVerdict says if results.edn has another verdict than the check. That verdict is not
 // taken over, because it also depends on whether gnuplot was there.
-func remarkOnJepsenVerdict(h *history.History, dir string, causes report.Causes) {
+func remarkOnJepsenVerdict(h *history.History, dir string, causes result.Causes) {
 	stored, err := browse.ReadJepsenResults(filepath.Join(dir, jepsenResultsFile))
 	// Jepsen judges an incomplete history like any other.
-	isIncomplete := func(c report.Cause) bool { return c.Subject == judge.Incomplete }
+	isIncomplete := func(c result.Cause) bool { return c.Subject == judge.Incomplete }
 	official := slices.DeleteFunc(slices.Clone(causes), isIncomplete).Verdict(true)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):

@@ -19,9 +19,9 @@ import (
 	"maelraft/internal/bench/raft/course"
 	"maelraft/internal/bench/raft/raftcheck"
 	"maelraft/internal/bench/raft/raftmsg"
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/result"
+	"maelraft/internal/bench/result/resultfile"
 	"maelraft/internal/bench/store"
-	"maelraft/internal/bench/store/resultfile"
 )
 
 // This file reads what a test of the bench has stored beside its history.
@@ -29,7 +29,7 @@ import (
 // storedRun is the result of a stored test.
 type storedRun struct {
 	resultfile.Run
-	findings []report.Finding // none in the results of earlier releases
+	findings []result.Finding // none in the results of earlier releases
 }
 
 // readStoredRun reads the results in a directory. It returns nil if no test has run there.
@@ -53,7 +53,7 @@ func readStoredRun(dir string) (*storedRun, error) {
 		err = fmt.Errorf("not a test result: %w", err)
 		return nil, &history.FileError{File: file, Err: err}
 	}
-	var explained struct{ Findings []report.Finding }
+	var explained struct{ Findings []result.Finding }
 	_ = json.Unmarshal(text, &explained) // the verdict does not depend on them
 	run := storedRun{parsed, explained.Findings}
 	if !resultfile.IsVerdict(run.Official) || !resultfile.IsVerdict(run.Strict) {
@@ -114,7 +114,7 @@ func (s *Source) checkRaft(h *history.History) (*raftcheck.Result, error) {
 
 // explained returns the first finding of the stored test in place of f, if both lead to one
 // verdict. The test had the messages and the nodes' logs, so only its finding can have advice.
-func (r *storedRun) explained(f report.Finding) report.Finding {
+func (r *storedRun) explained(f result.Finding) result.Finding {
 	if len(r.findings) > 0 && r.findings[0].Verdict == f.Verdict {
 		return r.findings[0]
 	}

@@ -10,8 +10,8 @@ import (
 	"maelraft/internal/bench/checker/isolation"
 	"maelraft/internal/bench/history"
 	"maelraft/internal/bench/raft/raftmsg"
-	"maelraft/internal/bench/report"
-	"maelraft/internal/bench/subject"
+	"maelraft/internal/bench/result"
+	"maelraft/internal/bench/result/subject"
 )
 
 // Run is the evidence of a test, besides its result.
@@ -50,7 +50,7 @@ type Virtual struct {
 // run is what the rules look at.
 type run struct {
 	*history.History
-	result  *report.Result
+	result  *result.Result
 	failure error
 	stalls  []string
 	stopped bool
@@ -66,7 +66,7 @@ type run struct {
 }
 
 // A rule explains a finding. It returns the zero explanation if it has nothing to say.
-type rule func(*run, report.Finding) explanation
+type rule func(*run, result.Finding) explanation
 
 // explanation is what a rule has found.
 type explanation struct {
@@ -84,7 +84,7 @@ type explanation struct {
 
 // Explain adds evidence and advice to the findings of a result that has been concluded, and moves
 // the finding that explains the others to the front. It changes no verdict.
-func Explain(r *report.Result, from Run) {
+func Explain(r *result.Result, from Run) {
 	explain(&run{
 		History: from.History, result: r, failure: from.Failure, stalls: from.Stalls,
 		stopped: from.Stopped, logDir: from.LogDir, storage: from.Storage,
@@ -129,7 +129,7 @@ func explain(r *run) {
 
 // firstWithoutRule returns the index of the finding that leads if no rule chooses one. An empty
 // graph only follows from the failure of the transactions, which the next finding shows.
-func firstWithoutRule(findings []report.Finding) int {
+func firstWithoutRule(findings []result.Finding) int {
 	if len(findings) < 2 || findings[0].Subject.Name != isolation.EmptyGraph {
 		return 0
 	}
@@ -141,7 +141,7 @@ func firstWithoutRule(findings []report.Finding) int {
 
 // apply returns the first explanation that has advice or leads, and the index of its rule. If there
 // is none, it returns the first explanation with evidence.
-func (r *run) apply(f report.Finding) (found explanation, by int) {
+func (r *run) apply(f result.Finding) (found explanation, by int) {
 	applicable := rules
 	if r.virtual != nil {
 		applicable = raftRules
@@ -167,7 +167,7 @@ const shortStory = 4
 
 // amend adds an explanation and the messages of its operations to a finding. It also updates the
 // anomaly that the finding is about.
-func (r *run) amend(f *report.Finding, e explanation) {
+func (r *run) amend(f *result.Finding, e explanation) {
 	if f.Anomaly != nil {
 		a := r.example(*f)
 		f.Evidence, f.Wrong = a.Story, a.Ops
@@ -202,7 +202,7 @@ func (r *run) readings() []checker.Reading {
 // mayLead reports whether a finding can take the place of the first. It must weigh as much, and no
 // other finding explains a line that the bench rejected or a broken rule of Raft. If an
 // interruption has left the verdict unknown, that stays the first finding.
-func (r *run) mayLead(f, first report.Finding) bool {
+func (r *run) mayLead(f, first result.Finding) bool {
 	switch {
 	case first.Outranks(f):
 		return false
@@ -215,7 +215,7 @@ func (r *run) mayLead(f, first report.Finding) bool {
 }
 
 // lead moves the i-th finding to the front, and with it its anomalies and its reason.
-func lead(r *report.Result, i int) {
+func lead(r *result.Result, i int) {
 	if i == 0 {
 		return
 	}
@@ -226,7 +226,7 @@ func lead(r *report.Result, i int) {
 		toFront(r.Checked.Strict.Anomalies, isNamed)
 		toFront(r.Checked.Official.Anomalies, isNamed)
 	}
-	toFront(r.Causes, func(c report.Cause) bool {
+	toFront(r.Causes, func(c result.Cause) bool {
 		if f.Anomaly != nil {
 			return c.Anomaly == f.Anomaly.Name
 		}
@@ -249,10 +249,10 @@ func toFront[T any](all []T, matches func(T) bool) {
 // dropLaterAdvice removes the advice of the findings that may be consequences of the first: their
 // evidence misleads until that is mended. Each broken rule of Raft and each scenario has evidence
 // of its own.
-func dropLaterAdvice(findings []report.Finding) {
+func dropLaterAdvice(findings []result.Finding) {
 	for i, f := range findings {
 		mayFollow := i > 0 && f.Raft == nil && f.Scenario == nil
-		isSame := func(earlier report.Finding) bool { return earlier.Advice == f.Advice }
+		isSame := func(earlier result.Finding) bool { return earlier.Advice == f.Advice }
 		if mayFollow || slices.ContainsFunc(findings[:i], isSame) {
 			findings[i].Advice = ""
 		}
@@ -263,7 +263,7 @@ func dropLaterAdvice(findings []report.Finding) {
 var excuses = []subject.Kind{subject.Busy, subject.Denial}
 
 // showDowngraded gives a leading excuse the first finding that it downgrades as its evidence.
-func showDowngraded(r *report.Result) {
+func showDowngraded(r *result.Result) {
 	if len(r.Findings) < 2 || !slices.Contains(excuses, r.Findings[0].Subject.Kind) {
 		return
 	}

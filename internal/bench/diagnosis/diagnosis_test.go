@@ -5,7 +5,8 @@ import (
 
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/history"
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/result"
+	"maelraft/internal/bench/summary"
 	"maelraft/internal/bench/workload/linkv"
 )
 
@@ -15,12 +16,12 @@ func TestExplainedFindingLeads(t *testing.T) {
 	cas := &history.Op{Operation: &linkv.CAS{}, Outcome: history.Fail, Code: history.NotSupported}
 	h := &history.History{Header: history.Header{Workload: "lin-kv"}, Ops: []*history.Op{cas}}
 	for stopped, want := range map[bool]string{false: "no cas", true: "other"} {
-		causes := report.CausesOf([]string{"other", "no cas"}, checker.Unknown, checker.Unknown)
+		causes := result.CausesOf([]string{"other", "no cas"}, checker.Unknown, checker.Unknown)
 		causes[1].Op = cas
-		r := &report.Result{}
+		r := &result.Result{}
 		r.Conclude(causes)
 		Explain(r, Run{History: h, Stopped: stopped})
-		if r.FirstFinding().Text != want || r.Reasons[0] != want {
+		if summary.FirstFinding(*r).Text != want || r.Reasons[0] != want {
 			t.Errorf("stopped %v: %q, %+v", stopped, r.Reasons, r.Findings)
 		}
 	}
@@ -28,13 +29,13 @@ func TestExplainedFindingLeads(t *testing.T) {
 
 func TestExplainedFindingStaysBehindWorseOne(t *testing.T) {
 	cas := &history.Op{Operation: &linkv.CAS{}, Outcome: history.Fail, Code: history.NotSupported}
-	r := &report.Result{}
-	r.Conclude(report.Causes{
+	r := &result.Result{}
+	r.Conclude(result.Causes{
 		{Text: "no cas", Official: checker.Valid, Strict: checker.Invalid, Op: cas},
 		{Text: "worse", Official: checker.Invalid, Strict: checker.Invalid},
 	})
 	Explain(r, Run{History: &history.History{Ops: []*history.Op{cas}}})
-	if r.FirstFinding().Text != "worse" {
+	if summary.FirstFinding(*r).Text != "worse" {
 		t.Errorf("%+v", r.Findings)
 	}
 }

@@ -10,8 +10,9 @@ import (
 	"maelraft/internal/bench/faults/faultplan"
 	"maelraft/internal/bench/figures"
 	"maelraft/internal/bench/history"
-	"maelraft/internal/bench/report"
-	"maelraft/internal/bench/subject"
+	"maelraft/internal/bench/result"
+	"maelraft/internal/bench/result/subject"
+	"maelraft/internal/bench/summary"
 )
 
 // This file explains data that is missing after a power cut or a wipe.
@@ -54,7 +55,9 @@ type cut struct {
 }
 
 // describe says what the cut has done.
-func (c cut) describe() string { return c.Describe("The power cut at "+seconds(c.Time), "It") }
+func (c cut) describe() string {
+	return summary.DescribeLosses(c.Losses, "The power cut at "+seconds(c.Time), "It")
+}
 
 // remedy names the syncs that would have prevented the cut's losses.
 func (c cut) remedy() string {
@@ -97,7 +100,7 @@ func (r *run) lossyCuts(node string) []cut { return where(r.cuts(node), cut.HasL
 
 // sentTooEarly names the message whose promise a node has forgotten in a power cut. remedy is for a
 // cut that has lost nothing. The result is "" if there is no such cut or no remedy.
-func (r *run) sentTooEarly(f report.RaftFinding, remedy string) string {
+func (r *run) sentTooEarly(f result.RaftFinding, remedy string) string {
 	between := where(r.cuts(first(f.Nodes)), func(c cut) bool {
 		return f.Promise.Text != "" && f.Promise.At <= c.Time && c.Time <= f.At
 	})
@@ -111,7 +114,7 @@ func (r *run) sentTooEarly(f report.RaftFinding, remedy string) string {
 }
 
 // failedRecovery finds a node that has crashed while it loaded what a power cut had left.
-func failedRecovery(r *run, f report.Finding) explanation {
+func failedRecovery(r *run, f result.Finding) explanation {
 	var crash *process.CrashError
 	if f.Subject.Kind != subject.Failure || !errors.As(r.failure, &crash) {
 		return explanation{}

@@ -8,8 +8,8 @@ import (
 	"maelraft/internal/bench/cluster/process"
 	"maelraft/internal/bench/figures"
 	"maelraft/internal/bench/history"
-	"maelraft/internal/bench/report"
-	"maelraft/internal/bench/subject"
+	"maelraft/internal/bench/result"
+	"maelraft/internal/bench/result/subject"
 )
 
 var (
@@ -21,7 +21,7 @@ var (
 
 // runWithCuts returns a run in which the power of n0 is cut once a second, from 1 s on.
 func runWithCuts(cuts ...figures.Losses) *run {
-	r := &run{History: &history.History{}, result: &report.Result{}}
+	r := &run{History: &history.History{}, result: &result.Result{}}
 	r.Nodes = []string{"n0", "n1"}
 	for i, losses := range cuts {
 		note := history.Note{F: "start-power-cut", Value: []byte(`{"nodes":["n0"]}`)}
@@ -33,8 +33,8 @@ func runWithCuts(cuts ...figures.Losses) *run {
 }
 
 func TestAdviceNamesTheMessageThatLeftTooEarly(t *testing.T) {
-	promise := report.Promise{At: 1500 * time.Millisecond, Text: "n0 sent its vote"}
-	f := report.RaftFinding{Nodes: []string{"n0"}, At: 2500 * time.Millisecond, Promise: promise}
+	promise := result.Promise{At: 1500 * time.Millisecond, Text: "n0 sent its vote"}
+	f := result.RaftFinding{Nodes: []string{"n0"}, At: 2500 * time.Millisecond, Promise: promise}
 	for want, r := range map[string]*run{
 		"n0 sent its vote. The power cut at 2.000 s lost": runWithCuts(lostBytes, lostBytes),
 		"too early: sync the file (fsync), and only":      runWithCuts(lostRename, lostBytes),
@@ -51,7 +51,7 @@ func TestAdviceNamesTheMessageThatLeftTooEarly(t *testing.T) {
 
 func TestAdviceOnACrashNamesAnEarlierTear(t *testing.T) {
 	r := runWithCuts(tornLog, lostBytes)
-	f := report.Finding{Subject: subject.Of(subject.Failure, "")}
+	f := result.Finding{Subject: subject.Of(subject.Failure, "")}
 	for node, want := range map[string]string{"n0": "The one at 1.000 s had torn n0/log.", "n1": ""} {
 		r.failure = &process.CrashError{Node: node}
 		got := failedRecovery(r, f).advice

@@ -6,8 +6,8 @@ import (
 
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/history"
-	"maelraft/internal/bench/report"
-	"maelraft/internal/bench/subject"
+	"maelraft/internal/bench/result"
+	"maelraft/internal/bench/result/subject"
 	"maelraft/internal/bench/workload/echo"
 	"maelraft/internal/bench/workload/kafka"
 )
@@ -16,7 +16,7 @@ import (
 
 // onUnserved returns a rule for the findings that consist of operations without a result.
 func onUnserved(explain func(*run, *history.Op) explanation) rule {
-	return func(r *run, f report.Finding) explanation {
+	return func(r *run, f result.Finding) explanation {
 		op := r.unserved(f)
 		if op == nil || succeeded(op) || op.Code == history.Malformed || op.Code == history.Stopped {
 			return explanation{}
@@ -26,7 +26,7 @@ func onUnserved(explain func(*run, *history.Op) explanation) rule {
 }
 
 // unserved returns the operation without a result that a finding is about, or nil.
-func (r *run) unserved(f report.Finding) *history.Op {
+func (r *run) unserved(f result.Finding) *history.Op {
 	switch {
 	case f.Anomaly != nil:
 		if f.Anomaly.Name != checker.SilentNode && f.Anomaly.Name != echo.Refused {

@@ -9,7 +9,7 @@ import (
 
 	"maelraft/internal/bench/cluster/stderr"
 	"maelraft/internal/bench/history"
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/result"
 )
 
 // This file and exceptions_*.go decide which exception in the nodes' logs belongs to an operation.
@@ -112,7 +112,7 @@ func (r *run) showException() {
 
 // exceptionOf returns the exception that belongs to the operation of a finding, or none, and the
 // nodes at which another one could have caused the finding.
-func (r *run) exceptionOf(f report.Finding) (e exception, suspects []string) {
+func (r *run) exceptionOf(f result.Finding) (e exception, suspects []string) {
 	if op := r.unserved(f); op != nil {
 		if op.Code == 0 || op.Code == history.Malformed || op.Code == history.Stopped {
 			return e, nil

@@ -10,7 +10,7 @@ import (
 	"maelraft/internal/bench/checker/isolation"
 	"maelraft/internal/bench/faults/faultplan"
 	"maelraft/internal/bench/history"
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/result"
 )
 
 // This file names the kills that lie between the operations of a finding. It states them as facts;
@@ -18,7 +18,7 @@ import (
 
 // NameKills returns a finding whose text also names the kills between its operations. It is for a
 // history without a result to Explain, and does not say who killed: any tool may have written it.
-func NameKills(h *history.History, f report.Finding) report.Finding {
+func NameKills(h *history.History, f result.Finding) result.Finding {
 	if f.Anomaly != nil {
 		addKill(&f, killSentenceWith(passiveKillLine, h, *f.Anomaly, nil))
 	}
@@ -27,7 +27,7 @@ func NameKills(h *history.History, f report.Finding) report.Finding {
 
 // addKill appends a sentence to the text of a finding. A short screen may omit any line of the
 // evidence, but shows the whole text.
-func addKill(f *report.Finding, sentence string) {
+func addKill(f *result.Finding, sentence string) {
 	if sentence != "" {
 		f.Kill = sentence
 		f.Text += " " + sentence

@@ -7,8 +7,8 @@ import (
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/checker/logs"
 	"maelraft/internal/bench/history"
-	"maelraft/internal/bench/report"
-	"maelraft/internal/bench/subject"
+	"maelraft/internal/bench/result"
+	"maelraft/internal/bench/result/subject"
 	"maelraft/internal/bench/workload/kafka"
 )
 
@@ -47,7 +47,7 @@ var wrongPolls = []string{
 
 // pairsSwapped finds polls that return [message, offset]. Maelstrom's checker gives up on a message
 // that no client has sent, so the finding need not be an anomaly.
-func pairsSwapped(r *run, f report.Finding) explanation {
+func pairsSwapped(r *run, f result.Finding) explanation {
 	isAboutPolls := f.Anomaly != nil && slices.Contains(wrongPolls, f.Anomaly.Name)
 	mayResultFromSwap := isAboutPolls || r.isDoubt(f)
 	if r.Workload != "kafka" || !mayResultFromSwap || !r.pollsAreReversed() {
@@ -61,7 +61,7 @@ func pairsSwapped(r *run, f report.Finding) explanation {
 }
 
 // isDoubt reports whether a finding says why Maelstrom's checker has given up.
-func (r *run) isDoubt(f report.Finding) bool {
+func (r *run) isDoubt(f result.Finding) bool {
 	hasGivenUp := len(r.result.Checked.Official.Doubts) > 0
 	return hasGivenUp && f.Subject.Is(subject.Of(subject.History, ""))
 }

@@ -14,15 +14,15 @@ import (
 	"maelraft/internal/bench/cluster/process"
 	"maelraft/internal/bench/diagnosis/transcript"
 	"maelraft/internal/bench/history"
-	"maelraft/internal/bench/report"
-	"maelraft/internal/bench/subject"
+	"maelraft/internal/bench/result"
+	"maelraft/internal/bench/result/subject"
 	"maelraft/internal/bench/workload/txn"
 )
 
 // This file chooses the operations whose messages a finding shows.
 
 // transcripts returns the messages of a finding's operations as lines of evidence.
-func (r *run) transcripts(f report.Finding) []string {
+func (r *run) transcripts(f result.Finding) []string {
 	var requests []*message
 	key := ""
 	if failed := r.failedRequest(f); failed != nil {
@@ -42,7 +42,7 @@ func (r *run) transcripts(f report.Finding) []string {
 }
 
 // failedRequest returns the request without a proper reply that a finding is about, or nil.
-func (r *run) failedRequest(f report.Finding) *message {
+func (r *run) failedRequest(f result.Finding) *message {
 	op := r.unserved(f)
 	if op == nil {
 		return nil

@@ -6,7 +6,7 @@ import (
 
 	"maelraft/internal/bench/checker/registers"
 	"maelraft/internal/bench/raft/raftcheck"
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/result"
 )
 
 // raftRules explain the findings of a Raft: in tests, in the course and in virtual time.
@@ -113,7 +113,7 @@ var presumes = map[string][]string{
 }
 
 // mayFollowFrom reports whether the cause of another violation can also explain a violation.
-func mayFollowFrom(broken, other report.RaftFinding) bool {
+func mayFollowFrom(broken, other result.RaftFinding) bool {
 	if broken.Rule == "state-machine-safety" { // it follows from all other rules together
 		return other.Rule != broken.Rule
 	}
@@ -122,7 +122,7 @@ func mayFollowFrom(broken, other report.RaftFinding) bool {
 }
 
 // brokenRule gives the remedy for the most basic circumstance in which a rule was broken.
-func brokenRule(r *run, f report.Finding) explanation {
+func brokenRule(r *run, f result.Finding) explanation {
 	if f.Raft == nil {
 		return explanation{}
 	}

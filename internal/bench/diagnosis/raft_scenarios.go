@@ -9,15 +9,15 @@ import (
 
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/cluster/protocol"
-	"maelraft/internal/bench/report"
-	"maelraft/internal/bench/subject"
+	"maelraft/internal/bench/result"
+	"maelraft/internal/bench/result/subject"
 )
 
 // impasse is a scenario that was not reached, with the messages up to the point where it stopped.
 type impasse struct {
 	*run
 	t        *traffic
-	scenario *report.Scenario
+	scenario *result.Scenario
 	// from and to limit the wait that failed, or else the last attempt.
 	from, to time.Duration
 	// all has the messages of Raft up to the end of that period, and during those in it.
@@ -31,7 +31,7 @@ var impasses = []func(impasse) explanation{
 }
 
 // scenarioNotReached says what the nodes did while the bench waited for them.
-func scenarioNotReached(r *run, f report.Finding) explanation {
+func scenarioNotReached(r *run, f result.Finding) explanation {
 	s := r.scenarioOf(f)
 	if s == nil || s.Skipped || s.Unreadable != "" {
 		return explanation{}
@@ -68,7 +68,7 @@ func scenarioNotReached(r *run, f report.Finding) explanation {
 
 // scenarioOf returns the scenario that a finding is about, or nil. If no scenario was reached, the
 // verdict rests on that, and its finding stands for the first of them.
-func (r *run) scenarioOf(f report.Finding) *report.Scenario {
+func (r *run) scenarioOf(f result.Finding) *result.Scenario {
 	if !f.Subject.Is(subject.Of(subject.Scenario, "")) {
 		return f.Scenario
 	}
@@ -87,7 +87,7 @@ func (r *run) isDisturbed() bool {
 }
 
 // noRaftMessages explains the verdict of --raft on nodes that have sent no message of Raft.
-func noRaftMessages(r *run, f report.Finding) explanation {
+func noRaftMessages(r *run, f result.Finding) explanation {
 	raft := r.result.Raft
 	if raft == nil || !raft.Counts || raft.Messages > 0 || raft.Unreadable != "" {
 		return explanation{}
@@ -105,7 +105,7 @@ func (r *run) explainNoRaft() explanation {
 	t := r.traffic()
 	sent := t.betweenNodes()
 	e := explanation{evidence: []string{"the nodes sent each other " + describeTypes(sent)}}
-	hadTime := slices.ContainsFunc(r.result.Scenarios, func(s report.Scenario) bool {
+	hadTime := slices.ContainsFunc(r.result.Scenarios, func(s result.Scenario) bool {
 		return s.WaitTo >= longTimeout
 	})
 	if t.complete && len(sent) == 0 && hadTime && len(r.stalls) == 0 {

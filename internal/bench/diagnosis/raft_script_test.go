@@ -13,7 +13,7 @@ import (
 	"maelraft/internal/bench/cluster/network"
 	"maelraft/internal/bench/history"
 	"maelraft/internal/bench/raft/raftcheck"
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/result"
 )
 
 type raftBody map[string]any
@@ -34,7 +34,7 @@ type raftScript struct {
 	nodes     []string
 	now       time.Duration
 	packets   []*raftPacket
-	result    report.Result
+	result    result.Result
 }
 
 func newRaftScript(nodes int) *raftScript {
@@ -127,7 +127,7 @@ func (s *raftScript) serve(request *raftPacket) {
 }
 
 // explain checks the messages, and returns the evidence and the advice of all findings.
-func (s *raftScript) explain(t *testing.T, causes ...report.Cause) (evidence, advice string) {
+func (s *raftScript) explain(t *testing.T, causes ...result.Cause) (evidence, advice string) {
 	t.Helper()
 	var journal []byte
 	for _, p := range s.packets {

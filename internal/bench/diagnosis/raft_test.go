@@ -9,7 +9,7 @@ import (
 	"maelraft/internal/bench/cluster/protocol"
 	"maelraft/internal/bench/history"
 	"maelraft/internal/bench/raft/raftcheck"
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/result"
 	"maelraft/internal/bench/workload/linkv"
 )
 
@@ -359,7 +359,7 @@ func TestScenarioThatIsNotReachedShowsWhatTheNodesDid(t *testing.T) {
 		s := newRaftScript(3)
 		c.play(s)
 		s.result.Busy = c.busy
-		s.result.Scenarios = []report.Scenario{{Awaited: []string{"n2"}, WaitTo: 10 * time.Second}}
+		s.result.Scenarios = []result.Scenario{{Awaited: []string{"n2"}, WaitTo: 10 * time.Second}}
 		evidence, advice := s.explain(t)
 		if !strings.Contains(evidence, c.evidence) || !strings.Contains(advice, c.want) ||
 			c.want == "" && advice != "" {
@@ -424,7 +424,7 @@ func TestStaleReadIsExplainedByTheRoleOfItsNode(t *testing.T) {
 		}
 		anomaly := checker.Anomaly{Name: "not-linearizable", Ops: []*history.Op{op}}
 		s.result.Checked.Strict.Add(anomaly)
-		cause := report.Cause{Text: "not-linearizable (1)", Strict: checker.Invalid}
+		cause := result.Cause{Text: "not-linearizable (1)", Strict: checker.Invalid}
 		_, advice := s.explain(t, cause)
 		if !strings.Contains(advice, c.want) || c.want == "" && advice != "" {
 			t.Errorf("%s: got %q", c.name, advice)

@@ -8,7 +8,7 @@ import (
 	"maelraft/internal/bench/checker/sets"
 	"maelraft/internal/bench/history"
 	"maelraft/internal/bench/raft/raftcheck"
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/result"
 	"maelraft/internal/bench/workload/broadcast"
 	"maelraft/internal/bench/workload/kafka"
 )
@@ -21,7 +21,7 @@ func runWithKill(nodes string) *run {
 	kill.Index = killIndex
 	h := &history.History{Notes: []history.Note{kill}}
 	h.Nodes = []string{"n0", "n1", "n2"}
-	r := &run{History: h, result: &report.Result{}, storage: UnknownStorage}
+	r := &run{History: h, result: &result.Result{}, storage: UnknownStorage}
 	r.traffic = func() *traffic { return openTraffic("", h) }
 	return r
 }
@@ -84,8 +84,8 @@ func TestOnlyLostRaftStateIsBlamedOnMemory(t *testing.T) {
 		raftcheck.LogLost: true, raftcheck.SecondVote: false,
 	} {
 		r := runWithKill(majority)
-		r.result.Raft = &report.Raft{}
-		got := brokenRule(r, report.Finding{Raft: &report.RaftFinding{Circumstance: how}}).advice
+		r.result.Raft = &result.Raft{}
+		got := brokenRule(r, result.Finding{Raft: &result.RaftFinding{Circumstance: how}}).advice
 		if strings.Contains(got, "--data-flag") != isBlamed {
 			t.Errorf("the advice for %v is %q", how, got)
 		}

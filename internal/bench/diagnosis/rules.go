@@ -9,7 +9,7 @@ import (
 	"maelraft/internal/bench/checker/logs"
 	"maelraft/internal/bench/checker/registers"
 	"maelraft/internal/bench/checker/sets"
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/result"
 	"maelraft/internal/bench/workload/txn"
 	"maelraft/internal/bench/workload/uniqueids"
 )
@@ -112,7 +112,7 @@ var (
 
 // onAnomaly returns a rule for the anomalies of the given names.
 func onAnomaly(explain func(*run, checker.Anomaly) explanation, names ...string) rule {
-	return func(r *run, f report.Finding) explanation {
+	return func(r *run, f result.Finding) explanation {
 		if f.Anomaly == nil || !slices.Contains(names, baseName(f.Anomaly.Name)) {
 			return explanation{}
 		}
@@ -122,7 +122,7 @@ func onAnomaly(explain func(*run, checker.Anomaly) explanation, names ...string)
 
 // example returns the anomaly to explain for a finding. It prefers that of the strict check,
 // because only that names the nodes and the operations involved.
-func (r *run) example(f report.Finding) checker.Anomaly {
+func (r *run) example(f result.Finding) checker.Anomaly {
 	if a := r.strictExample(f.Anomaly.Name); a.Name != "" {
 		return a
 	}

@@ -11,7 +11,7 @@ import (
 	"maelraft/internal/base/printable"
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/history"
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/result"
 )
 
 // This file explains updates that have not spread from one node to the others.
@@ -217,7 +217,7 @@ func forwardingLoop(r *run, _ checker.Anomaly) explanation {
 
 // duringFlood shows a flood beside a loss or a timeout. It keeps later rules from giving advice,
 // because overloaded nodes seem to have mistakes that they do not have.
-func duringFlood(r *run, f report.Finding) explanation {
+func duringFlood(r *run, f result.Finding) explanation {
 	flood, op := r.strictExample(checker.Flood), r.unserved(f)
 	isTimeout := op != nil && op.Code == history.Timeout
 	mayFollow := slices.Contains(divergence, f.Name) || isTimeout

@@ -6,14 +6,14 @@ import (
 	"github.com/tidwall/gjson"
 
 	"maelraft/internal/bench/cluster/protocol"
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/result"
 )
 
 // startRules explain the lines that the bench has rejected. A violation already states the rule
 // that was broken, so they add only what the line itself shows.
 var startRules = []rule{rejectedLine}
 
-func rejectedLine(_ *run, f report.Finding) explanation {
+func rejectedLine(_ *run, f result.Finding) explanation {
 	v := f.Violation
 	if v == nil {
 		return explanation{}

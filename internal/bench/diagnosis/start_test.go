@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"maelraft/internal/bench/cluster/protocol"
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/result"
 )
 
 func TestOnlyALogLineIsSentToStderr(t *testing.T) {
@@ -17,7 +17,7 @@ func TestOnlyALogLineIsSentToStderr(t *testing.T) {
 		"":                            false,
 	} {
 		v := &protocol.Violation{Asks: protocol.AskLine, Line: line}
-		if got := rejectedLine(nil, report.Finding{Violation: v}); (got.advice != "") != want {
+		if got := rejectedLine(nil, result.Finding{Violation: v}); (got.advice != "") != want {
 			t.Errorf("%q: got %q", line, got.advice)
 		}
 	}

@@ -10,7 +10,7 @@ import (
 	"maelraft/internal/bench/checker/logs"
 	"maelraft/internal/bench/checker/sets"
 	"maelraft/internal/bench/history"
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/result"
 	"maelraft/internal/bench/workload/broadcast"
 	"maelraft/internal/bench/workload/counter"
 	"maelraft/internal/bench/workload/kafka"
@@ -104,13 +104,13 @@ func FuzzRules(f *testing.F) {
 				messages := readTraffic(strings.NewReader(journal), h)
 				r := &run{
 					History: h,
-					result:  &report.Result{},
+					result:  &result.Result{},
 					traffic: func() *traffic { return messages },
 				}
 				for _, name := range names {
 					if name != "duplicate-id" { // only unique-ids has it
 						a := checker.Anomaly{Name: name, Ops: h.Ops, Story: []string{"key 1 offset 0"}}
-						finding := report.Finding{Anomaly: &a, Wrong: h.Ops[1:]}
+						finding := result.Finding{Anomaly: &a, Wrong: h.Ops[1:]}
 						found, _ := r.apply(finding)
 						r.amend(&finding, found)
 					}

@@ -1,6 +1,6 @@
 // Package faults implements the nemesis. It draws the time and the targets of each fault, or takes
 // them from a plan. It injects the faults, and records which were active when. table.go defines the
-// faults. This package is for maelraft's own use.
+// faults.
 package faults
 
 import (

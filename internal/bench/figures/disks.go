@@ -2,13 +2,9 @@ package figures
 
 import (
 	"cmp"
-	"fmt"
-	"maps"
 	"slices"
 
-	"maelraft/internal/base/printable"
 	"maelraft/internal/bench/cluster/members"
-	"maelraft/internal/bench/faults/faultplan"
 )
 
 // Disks says what the faults of disks have done. A file is named by its node and its path in the
@@ -46,8 +42,8 @@ type Disks struct {
 	Cuts map[string][]Losses `json:"-"`
 }
 
-// plus returns the sum of two tests, and changes neither.
-func (d Disks) plus(other Disks) Disks {
+// Plus returns the sum of two tests, and changes neither.
+func (d Disks) Plus(other Disks) Disks {
 	sum := Disks{DelayedSyncs: d.DelayedSyncs + other.DelayedSyncs}
 	sum.HadFiles = d.HadFiles || other.HadFiles
 	sum.FoundUnsynced = d.FoundUnsynced || other.FoundUnsynced
@@ -83,63 +79,4 @@ func (d *Disks) AddKept(file, why string) {
 		d.Kept = map[string]string{}
 	}
 	d.Kept[file] = why
-}
-
-// notes says what wipes and some power cuts have lost.
-func (d Disks) notes(cuts int) (notes []string) {
-	if len(d.Deleted) > 0 {
-		notes = append(notes, "A wipe deleted the data of "+printable.List(d.Deleted)+".")
-	}
-	subject, pronoun := "The power cuts", "They"
-	if cuts == 1 {
-		subject, pronoun = "The power cut", "It"
-	}
-	switch {
-	case d.HasLoss():
-		notes = append(notes, d.Describe(subject, pronoun))
-	case d.FoundUnsynced:
-		notes = append(notes, subject+" found unsynced data, which survived.")
-	case cuts > 0 && d.HadFiles && !d.GaveUp && len(d.Kept) == 0:
-		notes = append(notes, subject+" found no unsynced data in the nodes' directories.")
-	}
-	return notes
-}
-
-// Unchecked lists what wipes, slow disks and some power cuts have not reached.
-func (d Disks) Unchecked(cuts int) (all []Unchecked) {
-	add := func(fault, text string) { all = append(all, Unchecked{fault, "Not checked: " + text}) }
-	subject := "the power cuts"
-	if cuts == 1 {
-		subject = "the power cut"
-	}
-	if len(d.Kept) > 0 {
-		file := cmp.Or(d.MayHideLoss, slices.Min(slices.Collect(maps.Keys(d.Kept))))
-		add(faultplan.PowerCut, fmt.Sprintf("%s left %s unchanged, because %s.%s",
-			subject, printable.Line(file), d.Kept[file], describeOthersKept(len(d.Kept)-1)))
-	}
-	switch {
-	case d.Outside != "":
-		add(faultplan.PowerCut, fmt.Sprintf("%s left %s unchanged, because it is outside the "+
-			"node's directory.", subject, printable.Line(d.Outside)))
-	case cuts > 0 && !d.HadFiles && !d.GaveUp:
-		add(faultplan.PowerCut, subject+" found no file in the nodes' directories. "+
-			"Files in other places lose nothing.")
-	}
-	hasLostData := func(node string) bool { return slices.Contains(d.Deleted, node) }
-	if empty := slices.DeleteFunc(slices.Clone(d.Empty), hasLostData); len(empty) > 0 {
-		add(faultplan.Wipe, "a wipe of "+printable.List(empty)+" found no data to delete. "+
-			"Files outside a node's directory lose nothing.")
-	}
-	if d.Undelayed {
-		add(faultplan.SlowDisk, "a slow disk does not delay the writes to the files that a node "+
-			"has opened with O_SYNC or O_DSYNC.")
-	}
-	return all
-}
-
-func describeOthersKept(count int) string {
-	if count == 0 {
-		return ""
-	}
-	return " results.json lists " + printable.Count(count, "more such file", "more such files") + "."
 }

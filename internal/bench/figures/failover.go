@@ -18,16 +18,8 @@ const (
 
 func (m *Facts) settleTime() time.Duration { return settleLatencies*m.Latency + settleBase }
 
-// Outages measures the failovers: how long writes stopped after a fault isolated the leader. Only
-// results.json has these times. The output shows an [Outage], which needs no known leader.
-//
-// A failover starts with a fault that leaves the leader without two-way links to a majority. It
-// ends with the next served write or cas on the majority's side, that is, at a node with a two-way
-// link to a node that has a majority. An operation that was in flight at the fault ends the
-// failover only if it completes at least four mean latencies plus 20 ms later. An earlier one may
-// have been committed by the old leader. For nodes without status, that time is at least an
-// election timeout. A failover does not include the time in which further faults leave no majority,
-// because no cluster could serve a write then.
+// Outages counts the faults that took the leader from the majority, and has the [Outage] that each
+// of them began. Only results.json has these times.
 //
 // On a busy machine a fault may start after the load has ended. It stops no write, and is left out.
 type Outages struct {
@@ -48,16 +40,9 @@ type Outages struct {
 	NodesCutFromLeader int `json:"nodes_cut_from_leader"`
 }
 
-// measureOutages needs the served writes and cas in order of their end.
-func (m *Facts) measureOutages(mutations []*history.Op) Outages {
+func (m *Facts) measureFailovers(outages []Outage, ends []time.Duration) Outages {
 	var out Outages
-	settle := m.settleTime()
-	// The Raft of Maelstrom's tutorial has no status. Its old leader applies entries on a timer, and
-	// then replies directly to the clients of other nodes.
-	if len(m.Samples) == 0 {
-		settle = max(settle, m.ElectionTimeout)
-	}
-	for _, p := range m.Phases {
+	for i, p := range m.Phases {
 		if !p.StartsFault() || p.At > m.End {
 			continue
 		}
@@ -74,18 +59,15 @@ func (m *Facts) measureOutages(mutations []*history.Op) Outages {
 		if !m.TakesLeader(p) {
 			continue
 		}
-		side := members.Reach(p.Grudge, m.Nodes, m.Eras.At(p.At))
 		out.LeaderLost++
-		i := slices.IndexFunc(mutations, func(o *history.Op) bool {
-			return side[o.Node] && (o.Invoked.Time >= p.At || o.Returned.Time >= p.At+settle) && o.Returned.Time >= p.At
-		})
-		until := m.End
-		if i >= 0 {
-			until = mutations[i].Returned.Time
-		} else {
+		phase := Span{p.At, forever}
+		if i+1 < len(m.Phases) {
+			phase.To = m.Phases[i+1].At
+		}
+		out.Each = append(out.Each, Longest(outages, phase).MS())
+		if len(ends) == 0 || slices.Max(ends) < p.At+m.settleTime() {
 			out.Unended++
 		}
-		out.Each = append(out.Each, ms(m.Servability.withMajority(Span{p.At, until})))
 	}
 	all := newQuantiles(out.Each)
 	out.MedianMS, out.LongestMS = all.P50, all.Max
@@ -115,15 +97,6 @@ func (m *Facts) isolatesLeader(p faults.Phase) bool {
 	}
 	side := members.Reach(p.Grudge, m.Nodes, now)
 	return slices.ContainsFunc(m.Nodes, func(id string) bool { return side[id] })
-}
-
-// longestGap is the longest time without the end of a served write or cas.
-func longestGap(mutations []*history.Op, end time.Duration) time.Duration {
-	last, gap := time.Duration(0), time.Duration(0)
-	for _, o := range mutations {
-		gap, last = max(gap, o.Returned.Time-last), max(last, o.Returned.Time)
-	}
-	return max(gap, end-last)
 }
 
 // leadership lists the changes of leader in chronological order.

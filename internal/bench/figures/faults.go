@@ -2,13 +2,10 @@ package figures
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
-	"maelraft/internal/base/printable"
 	"maelraft/internal/bench/faults"
 	"maelraft/internal/bench/faults/faultplan"
 )
@@ -115,75 +112,5 @@ func (f *Faults) Add(other Faults) {
 	f.OtherErrors = mergeByCode(slices.Concat(f.OtherErrors, other.OtherErrors))
 	f.NoMajority += other.NoMajority
 	f.Stops = f.Stops.plus(other.Stops)
-	f.Disks = f.Disks.plus(other.Disks)
-}
-
-// maxGuesses is how many guesses a result spells out.
-const maxGuesses = 2
-
-// GuessNotes says where the faults differed from those that were requested, which matters for every
-// verdict. It returns the first Guesses, a count of the rest, Late, and what the disks have lost.
-func (f Faults) GuessNotes() []string {
-	notes := slices.Clone(f.Guesses)
-	if more := len(notes) - maxGuesses; more > 0 {
-		notes = append(notes[:maxGuesses],
-			fmt.Sprintf("No leader was known for %s either; a test's results.json lists them.",
-				printable.Count(more, "more fault", "more faults")))
-	}
-	if f.Late != "" {
-		notes = append(notes, f.Late)
-	}
-	return append(notes, f.Disks.notes(f.Effective[faults.PowerCut])...)
-}
-
-// Notes says what a valid test withstood, and whether its writes stopped for good.
-func (f Faults) Notes() []string {
-	notes := f.effectNotes()
-	if count, isAsked := f.Effective[faultplan.SlowDisk]; isAsked && count == 0 {
-		notes = append(notes, "No node called a sync, such as fsync, while its disk was slow.")
-	}
-	return append(notes, f.Stops.notes()...)
-}
-
-// effectNotes returns a line with the faults that took effect, or nil if none was requested.
-func (f Faults) effectNotes() []string {
-	if len(f.Effective) == 0 && f.Planned {
-		return []string{"The plan has no fault."}
-	}
-	if len(f.Effective) == 0 {
-		return nil
-	}
-	var idle, counted []string
-	total, only := 0, ""
-	for _, name := range slices.Sorted(maps.Keys(f.Effective)) {
-		if count := f.Effective[name]; count > 0 {
-			total, only = total+count, name
-			counted = append(counted, fmt.Sprintf("%d %s", count, name))
-		} else {
-			idle = append(idle, name)
-		}
-	}
-	if total == 0 && !f.Talked && !f.Uncounted {
-		return []string{"No fault had an effect. No node sent a message directly to another."}
-	}
-	if total == 0 {
-		return []string{"No fault had an effect, and no message was dropped."}
-	}
-	if len(counted) == 1 {
-		counted[0] = only
-	}
-	text := fmt.Sprintf("%s (%s)",
-		printable.Count(total, "fault", "faults"), strings.Join(counted, ", "))
-	if !f.Uncounted {
-		text += " and " + printable.Count(f.Dropped, "dropped message", "dropped messages")
-	}
-	if f.Stops != (Stops{}) {
-		text = "Tested with " + text + "."
-	} else {
-		text = "Withstood " + text + "."
-	}
-	if len(idle) > 0 {
-		text += " No effect: " + printable.List(idle) + "."
-	}
-	return []string{text}
+	f.Disks = f.Disks.Plus(other.Disks)
 }

@@ -1,5 +1,5 @@
 // Package figures computes the statistics of a test: latencies, outages, availability and message
-// counts. This package is for maelraft's own use.
+// counts.
 package figures
 
 import (
@@ -60,8 +60,7 @@ type Figures struct {
 	Membership *Membership `json:"membership,omitempty"`
 	// Kills counts processes that the kill nemesis ended, by its target.
 	Kills map[string]Kills `json:"kills,omitempty"`
-	// LongestGapMS is the longest time without a served write or cas at any node, whatever the
-	// reason.
+	// LongestGapMS is like GapWithMajority, but also counts the time without a majority.
 	LongestGapMS float64 `json:"longest_gap_ms"`
 	// Messages has the message counts. The next four fields divide the messages between nodes by
 	// numbers of operations.
@@ -181,25 +180,17 @@ func ms(d time.Duration) float64 { return float64(d) / float64(time.Millisecond)
 func (m *Facts) Measure() Figures {
 	f := Figures{Seconds: m.End.Seconds(), Messages: m.Net}
 	f.Operations, f.ByFunction = Count(m.Ops)
-	var mutations []*history.Op
 	for _, o := range m.Ops {
 		m.count(&f, o)
-		if o.Served() && !o.Entry().ReadOnly {
-			mutations = append(mutations, o)
-		}
 	}
-	mutations = history.ByReturn(mutations)
 	total := f.Operations.Total
 	f.OKShare = Share(float64(f.Operations.OK), total)
 	f.ServedShare = Share(float64(f.Operations.Served), total)
 	f.ServableShare = Share(float64(f.ServableServed), f.Servable)
-	f.LongestOutage = m.LongestOutage()
-	f.GapWithMajority = m.longestGapWithMajority()
+	m.measureOutages(&f)
 	f.NewLeaders = max(len(m.Leaders)-1, 0)
-	f.Outages = m.measureOutages(mutations)
 	f.Kills = countKills(m.Phases)
 	f.UnknownPerNodeCut = Share(float64(f.UnknownOutcomes), f.Outages.NodesCutFromLeader)
-	f.LongestGapMS = ms(longestGap(mutations, m.End))
 	if m.ChangesMembers {
 		f.Membership = newMembership(m.Nodes, m.Calls)
 	}

@@ -138,6 +138,17 @@ func served(node string, from, to time.Duration) *history.Op {
 	}
 }
 
+func outagesOf(facts *Facts) (f Figures) {
+	facts.measureOutages(&f)
+	return f
+}
+
+func timedOut(node string, from, to time.Duration) *history.Op {
+	o := served(node, from, to)
+	o.Outcome, o.Code = history.Info, history.Timeout
+	return o
+}
+
 func TestOutages(t *testing.T) {
 	t.Parallel()
 	nodes := protocol.Names(3)
@@ -163,25 +174,27 @@ func TestOutages(t *testing.T) {
 		{At: 8 * sec},
 		{At: 9 * sec, Kind: "one", Grudge: alone("n2"), Leader: "n2"}, // leader lost; the outage never ends
 	}
-	mutations := []*history.Op{
-		served("n1", 990*time.Millisecond, 1050*time.Millisecond),  // in flight, committed by the old leader
-		served("n0", 1100*time.Millisecond, 1200*time.Millisecond), // on the wrong side
-		served("n1", 900*time.Millisecond, 1300*time.Millisecond),  // in flight, committed by the new leader
-		served("n2", 1310*time.Millisecond, 1400*time.Millisecond),
-		served("n2", 9100*time.Millisecond, 9200*time.Millisecond),
+	facts := conclude(nodes, usual, phases...)
+	facts.Ops = []*history.Op{
+		served("n1", 1000*milli, 1300*milli),
+		served("n0", 1100*milli, 1200*milli), // on the wrong side
+		served("n2", 1310*milli, 1400*milli),
+		timedOut("n0", 9*sec, 10*sec),
+		served("n2", 9100*milli, 9200*milli), // on the wrong side
 	}
-	got := conclude(nodes, usual, phases...).measureOutages(mutations)
+	figures := outagesOf(facts)
+	got := figures.Outages
 	if fmt.Sprint(got.Each) != "[300 1000]" || got.Cuts != 5 || got.LeaderKnown != 4 || got.LeaderLost != 2 || got.Unended != 1 {
 		t.Errorf("%+v", got)
 	}
 	if got.NodesCutFromLeader != 2+1+2+2 || got.LongestMS != 1000 || got.MedianMS != 300 {
 		t.Errorf("%+v", got)
 	}
-	if gap := longestGap(mutations, 10*sec); gap != 7800*time.Millisecond {
-		t.Error(gap)
+	if figures.LongestGapMS != 8600 || figures.GapWithMajority != 7600*milli {
+		t.Error(figures.LongestGapMS, figures.GapWithMajority)
 	}
-	if longestGap(nil, 10*sec) != 10*sec {
-		t.Error("nothing served")
+	if gap := outagesOf(conclude(nodes, usual, phases...)).LongestGapMS; gap != 10_000 {
+		t.Errorf("with nothing served: %v", gap)
 	}
 }
 
@@ -190,7 +203,7 @@ func TestFaultAfterTheLoadIsNoOutage(t *testing.T) {
 	nodes := protocol.Names(3)
 	cut := network.Split(nodes[:1], nodes[1:])
 	late := faults.Phase{At: 15 * sec, Kind: "one", Grudge: cut, Leader: "n0"}
-	got := conclude(nodes, usual, faults.Phase{}, late).measureOutages(nil)
+	got := outagesOf(conclude(nodes, usual, faults.Phase{}, late)).Outages
 	if len(got.Each) > 0 || got.Cuts != 0 || got.LeaderLost != 0 || got.Unended != 0 {
 		t.Errorf("%+v", got)
 	}

@@ -5,7 +5,6 @@ import (
 	"testing"
 	"time"
 
-	"maelraft/internal/bench/cluster/members"
 	"maelraft/internal/bench/cluster/network"
 	"maelraft/internal/bench/cluster/protocol"
 	"maelraft/internal/bench/faults"
@@ -31,37 +30,40 @@ func TestOutageOmitsTheTimeWithoutAMajority(t *testing.T) {
 	first := down(sec, "n0")
 	first.Leader = "n0"
 	second := down(1100*milli, "n0", "n1")
-	write := []*history.Op{served("n2", 5*sec, 5200*milli)}
+	waiting := timedOut("n2", sec, 2*sec)
 	for name, c := range map[string]struct {
 		later   []faults.Phase
-		writes  []*history.Op
+		write   *history.Op
 		each    []float64
 		unended int
 	}{
-		"returns":   {[]faults.Phase{second, healed(5 * sec)}, write, []float64{300}, 0},
-		"in vain":   {[]faults.Phase{second, healed(9 * sec)}, nil, []float64{1100}, 1},
-		"goes late": {[]faults.Phase{down(3*sec, "n0", "n1")}, nil, []float64{2000}, 1},
-		"goes soon": {[]faults.Phase{second, healed(10 * sec)}, nil, nil, 0},
+		"returns": {
+			[]faults.Phase{second, healed(5 * sec)},
+			served("n2", 5*sec, 5200*milli),
+			[]float64{300},
+			0,
+		},
+		"in vain": {
+			[]faults.Phase{second, healed(9 * sec)},
+			timedOut("n2", 9*sec, 10*sec),
+			[]float64{1100},
+			1,
+		},
+		"goes late": {
+			[]faults.Phase{down(3*sec, "n0", "n1")},
+			timedOut("n2", 2*sec, 4*sec),
+			[]float64{2000},
+			1,
+		},
+		"goes soon": {[]faults.Phase{second, healed(10 * sec)}, waiting, nil, 0},
 	} {
-		phases := append([]faults.Phase{{}, first}, c.later...)
-		got := conclude(threeNodes, usual, phases...).measureOutages(c.writes)
+		facts := conclude(threeNodes, usual, append([]faults.Phase{{}, first}, c.later...)...)
+		facts.Ops = []*history.Op{waiting, c.write}
+		got := outagesOf(facts).Outages
 		if !slices.Equal(got.Each, c.each) || got.Unended != c.unended ||
 			got.LeaderLost != len(c.each) {
 			t.Errorf("the majority %s: %+v", name, got)
 		}
-	}
-}
-
-func TestLateReplyOfASlowLeaderEndsNoOutage(t *testing.T) {
-	t.Parallel()
-	cut := down(sec, "n0")
-	cut.Leader = "n0"
-	writes := []*history.Op{served("n1", 600*milli, 1100*milli), served("n1", 4*sec, 4*sec)}
-	f := conclude(threeNodes, usual, faults.Phase{}, cut)
-	withoutStatus := f.measureOutages(writes).LongestMS
-	f.Samples = []members.Sample{{Node: "n0", Role: "leader"}}
-	if withStatus := f.measureOutages(writes).LongestMS; withoutStatus != 3000 || withStatus != 100 {
-		t.Errorf("got %v ms without status, and %v ms with it", withoutStatus, withStatus)
 	}
 }
 

@@ -148,18 +148,19 @@ func (m *Facts) FaultBefore(outage Outage) (_ faults.Phase, found bool) {
 	return faults.Phase{}, false
 }
 
-// longestGapWithMajority returns the longest time with a majority between two writes that end an
-// outage, whether or not a write was waiting. It skips the gaps that a pause of the bench can
-// explain.
-func (m *Facts) longestGapWithMajority() (longest time.Duration) {
-	s := m.Servability.healthy
+// measureOutages sets the figures on stopped writes. All of them rest on the same served writes,
+// and differ only in which part of the time between two of those they count.
+func (m *Facts) measureOutages(f *Figures) {
+	outages := m.FindOutages()
 	_, ends := m.findWaits()
+	f.LongestOutage = Longest(outages, Span{0, forever})
+	f.Outages = m.measureFailovers(outages, ends[:len(ends)-1])
 	var gap Span
 	for _, end := range ends {
 		gap = Span{gap.To, min(end, m.End)}
-		if !slices.ContainsFunc(m.Stood, gap.overlaps) {
-			longest = max(longest, s.withMajority(gap))
+		f.LongestGapMS = max(f.LongestGapMS, ms(gap.To-gap.From))
+		if !slices.ContainsFunc(m.Stood, gap.overlaps) { // a pause of the bench can explain it
+			f.GapWithMajority = max(f.GapWithMajority, m.Servability.healthy.withMajority(gap))
 		}
 	}
-	return longest
 }

@@ -119,33 +119,20 @@ func TestOutageOmitsPausesOfTheBench(t *testing.T) {
 	}
 }
 
-func TestServedAndUnservedAddUp(t *testing.T) {
+func TestUnservedRequestsCountOnce(t *testing.T) {
 	t.Parallel()
-	const cutOff = "1 went to a node without a majority"
-	for _, c := range []struct{ failures, want string }{
-		{"n1 crash 40 40", ""},
-		{
-			"n1 crash 40 40, n0 error 2000 2000", "Served 1 of 3 requests. Of the other 2, " +
-				cutOff + ", and 1 ended in a planned crash of the client.",
-		},
-		{"n0 error 2000 2000", "Served 1 of 2 requests. The other " + cutOff + "."},
-		{"n0 timeout 500 1500", "Served 1 of 2 requests. The other " + cutOff + "."},
-		{"n1 timeout 2000 3000", "Served 1 of 2 requests. The other 1 timed out."},
-		{
-			"n0 timeout 2000 3000, n0 error 900 900, n1 timeout 50 1050, n1 timeout 60 1060",
-			"Served 1 of 5 requests. Of the other 4, " + cutOff +
-				", 2 timed out, and 1 failed otherwise.",
-		},
+	for failures, want := range map[string]string{
+		"n1 crash 40 40":       "0 []",
+		"n0 error 2000 2000":   "1 []",
+		"n0 timeout 500 1500":  "1 []",
+		"n1 timeout 2000 3000": "0 [{net-timeout 1 }]",
+		"n0 error 900 900":     "0 [{temporarily-unavailable 1 }]",
 	} {
-		counts := Faults{Served: 1, Requests: 2 + strings.Count(c.failures, ",")}
-		loadOf(t, "n1 mismatch 0 10, "+c.failures, down(sec, "n0")).countRequests(&counts)
-		if got := strings.Join(counts.ServedNotes(Unserved{}), " "); got != c.want {
-			t.Errorf("%s: %s", c.failures, got)
+		var f Faults
+		loadOf(t, "n1 mismatch 0 10, "+failures, down(sec, "n0")).countRequests(&f)
+		if got := fmt.Sprint(f.WithoutMajority, f.OtherErrors); got != want {
+			t.Errorf("%s: %s", failures, got)
 		}
-	}
-	got := Faults{Served: 1}.ServedNotes(Unserved{Count: 2})
-	if len(got) != 1 || got[0] != "Outside the load, 2 requests were not served." {
-		t.Error(got)
 	}
 }
 
@@ -154,7 +141,12 @@ func TestFindStop(t *testing.T) {
 	const twice = "n1 error 900 910, n2 error 1500 1510"
 	early, late := []faults.Phase{down(0, "n0")}, []faults.Phase{down(800*milli, "n0")}
 	all := down(800*milli, threeNodes...)
-	failing := Stops{Failing: 1, At: 900 * milli}
+	failing, tooEarly := Stops{Failing: 1, At: 900 * milli}, Stops{TooEarly: 1, At: 900 * milli}
+	const recovered = "n1 timeout 520 1520, n1 ok 1530 1540, n1 error 1900 1910, n2 error 2500 2510"
+	always := "n1 error 900 910"
+	for at := 1400; at < 6500; at += 500 {
+		always += fmt.Sprintf(", n2 error %d %d", at, at+10)
+	}
 	untried, lost := Stops{Untried: 1, At: 800 * milli}, Stops{MajorityLost: 1, At: 800 * milli}
 	for name, c := range map[string]struct {
 		script string
@@ -162,13 +154,15 @@ func TestFindStop(t *testing.T) {
 		want   Stops
 	}{
 		"by chance":             {"n1 error 900 910, n2 error 950 960", early, Stops{}},
-		"for long":              {twice, early, failing},
-		"after a fault":         {"n1 error 900 910", late, failing},
+		"for long":              {always, early, failing},
+		"for an election":       {twice, early, tooEarly},
+		"as before":             {recovered, early, Stops{}},
+		"after a fault":         {"n1 error 900 910", late, tooEarly},
 		"only at a minority":    {"n0 error 900 910, n0 error 1500 1510", early, Stops{}},
 		"a later write":         {twice + ", n1 ok 1600 1610", late, Stops{}},
 		"a later reply":         {"n2 ok 700 1700, " + twice, late, Stops{}},
 		"a reply of the moment": {"n2 ok 790 810", late, untried},
-		"a later mismatch":      {twice + ", n1 mismatch 1600 1610", late, failing},
+		"a later mismatch":      {twice + ", n1 mismatch 1600 1610", late, tooEarly},
 		"clients at a minority": {"n0 timeout 900 1900", late, untried},
 		"as the load ends":      {"n1 ok 9800 9810", []faults.Phase{down(9900*milli, "n0")}, Stops{}},
 		"no majority":           {twice, []faults.Phase{all}, lost},

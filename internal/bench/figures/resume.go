@@ -1,11 +1,9 @@
 package figures
 
 import (
-	"fmt"
 	"slices"
 	"time"
 
-	"maelraft/internal/base/printable"
 	"maelraft/internal/bench/faults"
 	"maelraft/internal/bench/history"
 )
@@ -13,8 +11,10 @@ import (
 // Stops counts the tests whose load did not end with served writes, by the reason. Such a test does
 // not show that the nodes withstand its faults.
 type Stops struct {
-	// Failing counts the tests whose last writes failed at a connected majority.
-	Failing int `json:"failing,omitempty"`
+	// Failing counts the tests that ended with an outage longer than any election, and TooEarly
+	// those that ended with a shorter one.
+	Failing  int `json:"failing,omitempty"`
+	TooEarly int `json:"too_early,omitempty"`
 	// MajorityLost counts those that ended without a majority.
 	MajorityLost int `json:"majority_lost,omitempty"`
 	// Untried counts those in which no write reached a majority after the last fault had started.
@@ -26,35 +26,17 @@ type Stops struct {
 func (s Stops) plus(other Stops) Stops {
 	return Stops{
 		Failing: s.Failing + other.Failing, MajorityLost: s.MajorityLost + other.MajorityLost,
-		Untried: s.Untried + other.Untried,
+		Untried: s.Untried + other.Untried, TooEarly: s.TooEarly + other.TooEarly,
 	}
 }
 
-// notes returns a sentence for each reason.
-func (s Stops) notes() (notes []string) {
-	for _, reason := range []struct {
-		tests int
-		text  string
-	}{
-		{s.Failing, "writes stopped and did not resume."},
-		{s.MajorityLost, "writes stopped, and the load ended without a majority."},
-		{s.Untried, "a fault began after which no write reached a majority."},
-	} {
-		if reason.tests == 0 {
-			continue
-		}
-		where := "In " + printable.Count(reason.tests, "test", "tests")
-		if s.At > 0 {
-			where = fmt.Sprintf("At %.1f s", s.At.Seconds())
-		}
-		notes = append(notes, where+", "+reason.text)
-	}
-	return notes
-}
+// slowElection is how long nodes may take to elect a leader, whatever the bench assumes about their
+// election timeout.
+const slowElection = 5 * time.Second
 
-// findStop returns why the load did not end with served writes, or the zero Stops. A last write may
-// fail by chance, so failures count only after the start of a fault, or if they go on for longer
-// than an election may take.
+// findStop returns why the load did not end with served writes, or the zero Stops. The last writes
+// may fail by chance, as at followers that refuse them. So a short outage counts only after the
+// start of a fault, or if the nodes have never recovered from one as long.
 func (m *Facts) findStop() Stops {
 	s := m.Servability
 	writes := m.writes()
@@ -75,10 +57,15 @@ func (m *Facts) findStop() Stops {
 	failed := slices.DeleteFunc(writes, func(o *history.Op) bool {
 		return o.Invoked.Time <= invoked || o.Returned.Time <= returned || !s.failedWithMajority(o)
 	})
-	if n := len(failed); n > 0 {
-		first, last := failed[0].Invoked.Time, failed[n-1].Invoked.Time
-		if fault >= 0 || last-first >= s.election {
-			return Stops{Failing: 1, At: first}
+	if len(failed) > 0 {
+		outages := m.FindOutages()
+		last := Longest(outages, Span{max(returned, 0) + 1, forever})
+		isUnusual := last.Length >= max(s.election, Longest(outages, Span{0, returned - 1}).Length)
+		switch at := failed[0].Invoked.Time; {
+		case last.Length >= max(s.election, slowElection):
+			return Stops{Failing: 1, At: at}
+		case fault >= 0 || isUnusual:
+			return Stops{TooEarly: 1, At: at}
 		}
 	}
 	if fault < 0 {

@@ -10,7 +10,7 @@ import (
 	"maelraft/internal/bench/cluster/protocol"
 	"maelraft/internal/bench/faults"
 	"maelraft/internal/bench/history"
-	"maelraft/internal/bench/subject"
+	"maelraft/internal/bench/result/subject"
 )
 
 // Span is the time interval [From, To).

@@ -9,7 +9,7 @@ import (
 
 	"github.com/tidwall/gjson"
 
-	"maelraft/internal/bench/wording"
+	"maelraft/internal/bench/result/wording"
 )
 
 // This file handles the fields of an event that Jepsen does not define. One of them may be the key.

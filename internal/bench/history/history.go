@@ -1,7 +1,7 @@
 // Package history records, writes and reads the operations that clients performed on a cluster. It
 // uses Jepsen's terms: a process invokes an operation, which completes as ok, fail or info. The
 // package imports no other package of the bench, so checkers that build on it work on histories
-// from any source. This package is for maelraft's own use.
+// from any source.
 package history
 
 import (

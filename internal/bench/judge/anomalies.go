@@ -14,7 +14,7 @@ import (
 	"maelraft/internal/bench/checker/logs"
 	"maelraft/internal/bench/checker/sets"
 	"maelraft/internal/bench/history"
-	"maelraft/internal/bench/subject"
+	"maelraft/internal/bench/result/subject"
 	"maelraft/internal/bench/workload"
 	"maelraft/internal/bench/workload/txn"
 )

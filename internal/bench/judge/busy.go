@@ -7,8 +7,8 @@ import (
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/cluster/process"
 	"maelraft/internal/bench/judge/observe"
-	"maelraft/internal/bench/report"
-	"maelraft/internal/bench/subject"
+	"maelraft/internal/bench/result"
+	"maelraft/internal/bench/result/subject"
 )
 
 // This file keeps the bench from blaming a node for a machine that is too busy. Some rules hold
@@ -77,7 +77,7 @@ func (e *Evidence) mayBeStarvation() bool {
 
 // busyMachine returns busyReason as a further cause of the verdicts that the others leave unknown.
 // It comes first only if it has excused one of them: otherwise the verdict has a cause of its own.
-func (e *Evidence) busyMachine(others report.Causes, hasExcused bool) []cause {
+func (e *Evidence) busyMachine(others result.Causes, hasExcused bool) []cause {
 	reason := e.busyReason()
 	if reason == "" || others.Verdict(e.Test.Rules.Quirks) != checker.Unknown {
 		return nil

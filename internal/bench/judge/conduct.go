@@ -7,8 +7,8 @@ import (
 
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/cluster/process"
-	"maelraft/internal/bench/report"
-	"maelraft/internal/bench/subject"
+	"maelraft/internal/bench/result"
+	"maelraft/internal/bench/result/subject"
 )
 
 // This file has the rules on whether a test ran as it should. They leave its verdict unknown.
@@ -43,10 +43,10 @@ func failure(e *Evidence) []cause {
 
 // noScenarioReached reports a test that has reached none of its scenarios, and so tested nothing.
 func noScenarioReached(e *Evidence) []cause {
-	reached := func(s report.Scenario) bool { return s.Reached }
+	reached := func(s result.Scenario) bool { return s.Reached }
 	if len(e.Scenarios) == 0 || slices.ContainsFunc(e.Scenarios, reached) {
 		return nil
 	}
 	about := subject.Of(subject.Scenario, "")
-	return []cause{forBoth(about, checker.Unknown, report.NoScenarioReached)}
+	return []cause{forBoth(about, checker.Unknown, result.NoScenarioReached)}
 }

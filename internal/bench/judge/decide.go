@@ -5,14 +5,14 @@ import (
 	"slices"
 
 	"maelraft/internal/bench/checker"
-	"maelraft/internal/bench/report"
-	"maelraft/internal/bench/subject"
+	"maelraft/internal/bench/result"
+	"maelraft/internal/bench/result/subject"
 )
 
 // Decide sets the verdicts, their causes and the findings of r, whose Quirks says which verdict
 // counts. checked is the result of [Check]. Decide reports false if an error has left the test
 // without a verdict; r is then unknown.
-func Decide(r *report.Result, e *Evidence, checked checker.Result) (hasVerdict bool) {
+func Decide(r *result.Result, e *Evidence, checked checker.Result) (hasVerdict bool) {
 	e.complete(checked)
 	causes, lackedTime := e.weigh(e.applyRules())
 	e.summarize(r)
@@ -32,7 +32,7 @@ func Decide(r *report.Result, e *Evidence, checked checker.Result) (hasVerdict b
 //
 //   - The nodes lacked time, because the machine was starved or the test was stopped (busy.go).
 //   - The faults, or a file's missing end, may be why nothing succeeded (denied.go).
-func (e *Evidence) weigh(all []cause) (_ report.Causes, lackedTime bool) {
+func (e *Evidence) weigh(all []cause) (_ result.Causes, lackedTime bool) {
 	for i, c := range all {
 		if c.isInvalid() && e.lackedTimeFor(c) {
 			all[i].Official = atMostUnknown(c.Official)
@@ -66,7 +66,7 @@ func atMostUnknown(v checker.Verdict) checker.Verdict {
 }
 
 // reported returns the causes as a result has them.
-func reported(all []cause) (plain report.Causes) {
+func reported(all []cause) (plain result.Causes) {
 	for _, c := range all {
 		plain = append(plain, c.Cause)
 	}
@@ -74,7 +74,7 @@ func reported(all []cause) (plain report.Causes) {
 }
 
 // Merge is merge for the tests of the whole bench, which reword the causes of a result.
-func Merge(plain ...report.Cause) report.Causes {
+func Merge(plain ...result.Cause) result.Causes {
 	var all []cause
 	for _, c := range plain {
 		all = append(all, cause{Cause: c})
@@ -120,10 +120,10 @@ func (c cause) isFoundAgainAs(found cause) bool {
 }
 
 // subjectOf returns the subject of a cause, which a stored run of an earlier release may lack.
-func subjectOf(c report.Cause) subject.Subject { return c.Subject.OrReleased(c.Anomaly, c.Text) }
+func subjectOf(c result.Cause) subject.Subject { return c.Subject.OrReleased(c.Anomaly, c.Text) }
 
 // Worst returns the first element whose finding no other outranks. all must not be empty.
-func Worst[T any](all []T, finding func(T) report.Finding) T {
+func Worst[T any](all []T, finding func(T) result.Finding) T {
 	found := all[0]
 	for _, one := range all[1:] {
 		if finding(one).Outranks(finding(found)) {

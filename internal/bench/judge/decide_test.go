@@ -11,12 +11,14 @@ import (
 	"maelraft/internal/bench/checker/isolation"
 	"maelraft/internal/bench/checker/sets"
 	"maelraft/internal/bench/judge/observe"
-	"maelraft/internal/bench/report"
-	"maelraft/internal/bench/subject"
+	"maelraft/internal/bench/result"
+	"maelraft/internal/bench/result/subject"
+	"maelraft/internal/bench/summary"
+	"maelraft/internal/bench/terminal"
 )
 
-func judged(e *Evidence) report.Result {
-	r := report.Result{Quirks: e.Test.Rules.Quirks}
+func judged(e *Evidence) result.Result {
+	r := result.Result{Quirks: e.Test.Rules.Quirks}
 	Decide(&r, e, e.checked)
 	return r
 }
@@ -196,7 +198,7 @@ func TestUndecidedChecksAreNotAnomalies(t *testing.T) {
 	e.checked.Strict.Doubt("undecided", "key 1 is too long")
 	e.checked.Strict.Report("lost", nil, "7 is lost")
 	b := &strings.Builder{}
-	judged(e).Causes.Write(b, false, "Elle")
+	terminal.WriteCauses(judged(e).Causes, b, false, "Elle")
 	const want = "Not valid: lost (1)\nInconclusive: undecided (1): key 1 is too long.\n" +
 		"Inconclusive as Elle judges: it is too long\n"
 	if b.String() != want {
@@ -250,8 +252,9 @@ func TestWorstPrefersWhatBothVerdictsReject(t *testing.T) {
 	t.Parallel()
 	strictOnly := judged(evidenceOf("read", mildLine))
 	both := judged(evidenceOf("read unavailable"))
-	all := []report.Result{strictOnly, both, strictOnly}
-	if got := Worst(all, report.Result.FirstFinding); got.Official != checker.Invalid {
+	all := []result.Result{strictOnly, both, strictOnly}
+	first := func(r result.Result) result.Finding { return summary.FirstFinding(r) }
+	if got := Worst(all, first); got.Official != checker.Invalid {
 		t.Errorf("got %q", got.Reasons)
 	}
 }

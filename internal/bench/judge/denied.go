@@ -8,7 +8,7 @@ import (
 	"maelraft/internal/bench/checker/isolation"
 	"maelraft/internal/bench/cluster/load"
 	"maelraft/internal/bench/history"
-	"maelraft/internal/bench/subject"
+	"maelraft/internal/bench/result/subject"
 )
 
 // This file keeps the bench from blaming a node for faults under which a correct node may serve

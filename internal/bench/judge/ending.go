@@ -8,7 +8,7 @@ import (
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/cluster/members"
 	"maelraft/internal/bench/cluster/protocol"
-	"maelraft/internal/bench/subject"
+	"maelraft/internal/bench/result/subject"
 	"maelraft/internal/bench/workload"
 )
 

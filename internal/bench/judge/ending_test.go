@@ -13,7 +13,7 @@ import (
 	"maelraft/internal/bench/cluster/protocol"
 	"maelraft/internal/bench/figures"
 	"maelraft/internal/bench/raft/raftcheck"
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/result"
 	"maelraft/internal/bench/workload"
 )
 
@@ -75,7 +75,7 @@ func TestWhatCountsAfterEachEnding(t *testing.T) {
 		"and no idle time":  {[]edit{timeout, starvedLoad, ignoring, noIdleTime}, busy + none},
 	} {
 		e := evidenceOf("read", c.edits...)
-		r := report.Result{Quirks: e.Test.Rules.Quirks}
+		r := result.Result{Quirks: e.Test.Rules.Quirks}
 		hasVerdict := Decide(&r, e, e.checked)
 		got := describe(r.Causes)
 		if !hasVerdict {
@@ -105,13 +105,13 @@ func TestVoidTestShowsNoAnomaly(t *testing.T) {
 func TestOnlyBrokenRulesOfRaftOutlastAnError(t *testing.T) {
 	t.Parallel()
 	const rule = "one-vote-per-term"
-	broken := report.Raft{
-		Counts: true, Messages: 1, Rules: []report.RaftRule{{Name: rule, Violations: 1}},
-		Findings: []report.RaftFinding{{Rule: rule}},
+	broken := result.Raft{
+		Counts: true, Messages: 1, Rules: []result.RaftRule{{Name: rule, Violations: 1}},
+		Findings: []result.RaftFinding{{Rule: rule}},
 	}
-	unchecked := report.Raft{Counts: true}
+	unchecked := result.Raft{Counts: true}
 	for _, c := range []struct {
-		raft   report.Raft
+		raft   result.Raft
 		quirks bool
 		want   string
 	}{

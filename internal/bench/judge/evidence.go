@@ -11,9 +11,9 @@ import (
 	"maelraft/internal/bench/figures"
 	"maelraft/internal/bench/history"
 	"maelraft/internal/bench/judge/observe"
+	"maelraft/internal/bench/options/spec"
 	"maelraft/internal/bench/raft/raftcheck"
-	"maelraft/internal/bench/report"
-	"maelraft/internal/bench/spec"
+	"maelraft/internal/bench/result"
 )
 
 // Evidence is what the bench has observed of a test. A run fills in Violations and Gauge while the
@@ -30,7 +30,7 @@ type Evidence struct {
 	End         time.Duration // when the last operation of the load had ended
 	Saturated   bool          // the CPUs were saturated during the load
 	Finals      *load.Finals
-	Scenarios   []report.Scenario
+	Scenarios   []result.Scenario
 	Stalls      []string      // describe the nodes that left input unread or a line unfinished
 	AllMessages network.Stats // of all phases
 	Disks       figures.Disks
@@ -80,7 +80,7 @@ func (e *Evidence) complete(checked checker.Result) {
 }
 
 // summarize adds to r the parts of the evidence that its causes are about.
-func (e *Evidence) summarize(r *report.Result) {
+func (e *Evidence) summarize(r *result.Result) {
 	r.Checked = e.checked
 	if e.raft != nil && (e.raft.Messages > 0 || e.Failure == nil) {
 		r.Raft = &e.raft.Raft

@@ -11,7 +11,7 @@ import (
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/faults"
 	"maelraft/internal/bench/history"
-	"maelraft/internal/bench/spec"
+	"maelraft/internal/bench/options/spec"
 )
 
 // This file has the rules on whether the faults that a test asked for have happened.

@@ -16,8 +16,8 @@ import (
 	"maelraft/internal/bench/history"
 	"maelraft/internal/bench/judge/observe"
 	"maelraft/internal/bench/raft/scenario"
-	"maelraft/internal/bench/report"
-	"maelraft/internal/bench/wording"
+	"maelraft/internal/bench/result"
+	"maelraft/internal/bench/result/wording"
 	"maelraft/internal/bench/workload/kafka"
 	"maelraft/internal/bench/workload/linkv"
 )
@@ -174,7 +174,7 @@ func addAnomalies(r *checker.Reading, names []string) {
 
 // describe writes causes as in "no-success invalid/unknown": the subject, the official verdict and
 // the strict one. The operation of a cause follows as in "#2".
-func describe(all report.Causes) string {
+func describe(all result.Causes) string {
 	var texts []string
 	for _, c := range all {
 		name := cmp.Or(c.Subject.Name, string(c.Subject.Kind), c.Text)

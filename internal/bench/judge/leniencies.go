@@ -5,8 +5,8 @@ import (
 
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/history"
-	"maelraft/internal/bench/report"
-	"maelraft/internal/bench/subject"
+	"maelraft/internal/bench/result"
+	"maelraft/internal/bench/result/subject"
 )
 
 // leniencies withholds the official verdict "valid" from a strict test that has spared the nodes
@@ -46,10 +46,10 @@ func leniency(name, spared, instead string) cause {
 	return c
 }
 
-func isLeniency(c report.Cause) bool { return subjectOf(c).Kind == subject.Leniency }
+func isLeniency(c result.Cause) bool { return subjectOf(c).Kind == subject.Leniency }
 
 // LeniencyNote describes the first leniency among some causes, or returns "".
-func LeniencyNote(causes report.Causes) string {
+func LeniencyNote(causes result.Causes) string {
 	if i := slices.IndexFunc(causes, isLeniency); i >= 0 {
 		return subjectOf(causes[i]).LeniencyNote()
 	}
@@ -70,7 +70,7 @@ func hasServedRetry(finals []*history.Op) bool {
 
 // GradedVerdict returns the official verdict apart from leniencies. They depend on timing and
 // happen to correct nodes, so no grade may depend on them.
-func GradedVerdict(official checker.Verdict, causes report.Causes) checker.Verdict {
+func GradedVerdict(official checker.Verdict, causes result.Causes) checker.Verdict {
 	if !slices.ContainsFunc(causes, isLeniency) {
 		return official
 	}

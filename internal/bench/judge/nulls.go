@@ -6,7 +6,7 @@ import (
 
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/history"
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/result"
 )
 
 // Maelstrom's schemas accept null for an empty list, which is how Go encodes a nil slice. The bench
@@ -33,11 +33,11 @@ func CountNullLists(h *history.History) (count int) {
 
 // withoutNullLists removes the causes that releases up to 6 have stored for such replies. The
 // checker counts the other malformed replies again.
-func withoutNullLists(all report.Causes, h *history.History) report.Causes {
+func withoutNullLists(all result.Causes, h *history.History) result.Causes {
 	nulls := slices.DeleteFunc(slices.Clone(h.Ops), func(o *history.Op) bool {
 		return !hasNullList(o)
 	})
-	return slices.DeleteFunc(all, func(c report.Cause) bool {
+	return slices.DeleteFunc(all, func(c result.Cause) bool {
 		quotesReply := func(o *history.Op) bool {
 			return o.NullReply != nil && strings.Contains(c.Text, o.NullReply.Text)
 		}

@@ -5,7 +5,7 @@ import (
 
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/history"
-	"maelraft/internal/bench/subject"
+	"maelraft/internal/bench/result/subject"
 	"maelraft/internal/bench/virtual"
 )
 

@@ -5,16 +5,16 @@ import (
 
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/raft/raftcheck"
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/result"
 	"maelraft/internal/bench/virtual"
 )
 
 func TestPlayedSchedule(t *testing.T) {
 	t.Parallel()
 	const rule = "one-vote-per-term"
-	broken := raftcheck.Result{Raft: report.Raft{
-		Messages: 1, Rules: []report.RaftRule{{Name: rule, Violations: 1}},
-		Findings: []report.RaftFinding{{Rule: rule}},
+	broken := raftcheck.Result{Raft: result.Raft{
+		Messages: 1, Rules: []result.RaftRule{{Name: rule, Violations: 1}},
+		Findings: []result.RaftFinding{{Rule: rule}},
 	}}
 	var undecided, wrong checker.Result
 	undecided.Strict.GiveUp("too short")
@@ -46,7 +46,7 @@ func TestPlayedSchedule(t *testing.T) {
 				virtual.RuleReactions + " invalid/invalid",
 		},
 	} {
-		var r report.Result
+		var r result.Result
 		Decide(&r, Played{History: historyOf(""), Result: c.played}.Evidence(), c.played.Checked)
 		if got := describe(r.Causes); got != c.want {
 			t.Errorf("got %q, want %q", got, c.want)

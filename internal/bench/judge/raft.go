@@ -8,8 +8,8 @@ import (
 	"maelraft/internal/bench/raft/course"
 	"maelraft/internal/bench/raft/raftcheck"
 	"maelraft/internal/bench/raft/raftmsg"
-	"maelraft/internal/bench/report"
-	"maelraft/internal/bench/subject"
+	"maelraft/internal/bench/result"
+	"maelraft/internal/bench/result/subject"
 )
 
 // raftUnchecked is the subject of a verdict on messages that did not allow to check all rules.
@@ -88,13 +88,13 @@ func raftCauses(found raftcheck.Result, postponed []string) (all []cause) {
 }
 
 // causesFirst returns the rules in the order of their findings.
-func causesFirst(found raftcheck.Result) []report.RaftRule {
+func causesFirst(found raftcheck.Result) []result.RaftRule {
 	findings := found.CausesFirst()
-	position := func(rule report.RaftRule) int {
-		breaksIt := func(f report.RaftFinding) bool { return f.Rule == rule.Name }
+	position := func(rule result.RaftRule) int {
+		breaksIt := func(f result.RaftFinding) bool { return f.Rule == rule.Name }
 		return slices.IndexFunc(findings, breaksIt)
 	}
-	byPosition := func(a, b report.RaftRule) int { return position(a) - position(b) }
+	byPosition := func(a, b result.RaftRule) int { return position(a) - position(b) }
 	return slices.SortedStableFunc(slices.Values(found.Rules), byPosition)
 }
 

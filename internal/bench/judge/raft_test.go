@@ -13,7 +13,7 @@ import (
 	"maelraft/internal/bench/raft/course"
 	"maelraft/internal/bench/raft/raftcheck"
 	"maelraft/internal/bench/raft/scenario"
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/result"
 	"maelraft/maelstrom/transport"
 )
 
@@ -130,8 +130,8 @@ func TestRaftNamesReachTheCheck(t *testing.T) {
 }
 
 func TestPostponedRuleLeavesVerdictValid(t *testing.T) {
-	found := raftcheck.Result{Raft: report.Raft{
-		Messages: 1, Rules: []report.RaftRule{{Name: "election-restriction", Violations: 1}},
+	found := raftcheck.Result{Raft: result.Raft{
+		Messages: 1, Rules: []result.RaftRule{{Name: "election-restriction", Violations: 1}},
 	}}
 	for name, wantReasons := range map[string]int{"raft-replication": 0, "raft-safety": 1} {
 		if got := raftCauses(found, course.Find(name)[0].Postponed()); len(got) != wantReasons {

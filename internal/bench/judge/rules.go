@@ -2,8 +2,8 @@ package judge
 
 import (
 	"maelraft/internal/bench/checker"
-	"maelraft/internal/bench/report"
-	"maelraft/internal/bench/subject"
+	"maelraft/internal/bench/result"
+	"maelraft/internal/bench/result/subject"
 )
 
 // rules lists all that can make a test invalid or unknown, if no error has ended it. The excuses
@@ -78,7 +78,7 @@ func (e *Evidence) applyRules() (found []cause) {
 // cause is a reason for a verdict, with what weigh needs to know about it. Its Op may be the
 // operation that shows it best; the diagnosis then quotes that operation's messages.
 type cause struct {
-	report.Cause
+	result.Cause
 	rank       rank
 	timing     timing
 	isRecorded bool // a stored run has decided the cause already
@@ -113,7 +113,7 @@ func testRule(name string) subject.Subject { return subject.Of(subject.Test, nam
 
 // forBoth returns a cause of both verdicts.
 func forBoth(about subject.Subject, v checker.Verdict, text string) cause {
-	return cause{Cause: report.Cause{Subject: about, Text: text, Official: v, Strict: v}}
+	return cause{Cause: result.Cause{Subject: about, Text: text, Official: v, Strict: v}}
 }
 
 // forOfficial returns the cause for a rule that only Maelstrom has.

@@ -15,7 +15,7 @@ import (
 	"maelraft/internal/bench/cluster/network"
 	"maelraft/internal/bench/history"
 	"maelraft/internal/bench/judge/observe"
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/result"
 	"maelraft/internal/bench/workload"
 	"maelraft/maelstrom/transport"
 )
@@ -290,7 +290,7 @@ func TestNoScenarioReached(t *testing.T) {
 	reached := func(all ...bool) edit {
 		return func(e *Evidence) {
 			for _, is := range all {
-				e.Scenarios = append(e.Scenarios, report.Scenario{Reached: is})
+				e.Scenarios = append(e.Scenarios, result.Scenario{Reached: is})
 			}
 		}
 	}

@@ -8,7 +8,7 @@ import (
 	"maelraft/internal/bench/figures"
 	"maelraft/internal/bench/history"
 	"maelraft/internal/bench/judge/observe"
-	"maelraft/internal/bench/subject"
+	"maelraft/internal/bench/result/subject"
 )
 
 // This file has the rules on whether the nodes have served their clients.

@@ -6,11 +6,11 @@ import (
 
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/history"
+	"maelraft/internal/bench/options/spec"
 	"maelraft/internal/bench/raft/raftcheck"
-	"maelraft/internal/bench/report"
-	"maelraft/internal/bench/spec"
-	"maelraft/internal/bench/store/resultfile"
-	"maelraft/internal/bench/subject"
+	"maelraft/internal/bench/result"
+	"maelraft/internal/bench/result/resultfile"
+	"maelraft/internal/bench/result/subject"
 )
 
 // Stored is a history from a file, with what the directory of its run records.
@@ -33,7 +33,7 @@ type Stored struct {
 // Evidence returns the history as evidence for Decide.
 func (s Stored) Evidence() *Evidence {
 	e := &Evidence{History: s.History, raft: s.Raft, isFile: true, stored: s}
-	isVoid := func(c report.Cause) bool { return c.Subject == voidTest }
+	isVoid := func(c result.Cause) bool { return c.Subject == voidTest }
 	e.isVoid = s.Run != nil && slices.ContainsFunc(s.Run.Causes, isVoid)
 	e.Test.Rules = spec.Rules{LeastOK: s.LeastOK, CountsFinals: true}
 	return e

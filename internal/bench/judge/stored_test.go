@@ -8,9 +8,9 @@ import (
 	"maelraft/internal/bench/checker/isolation"
 	"maelraft/internal/bench/checker/sets"
 	"maelraft/internal/bench/history"
-	"maelraft/internal/bench/report"
-	"maelraft/internal/bench/store/resultfile"
-	"maelraft/internal/bench/subject"
+	"maelraft/internal/bench/result"
+	"maelraft/internal/bench/result/resultfile"
+	"maelraft/internal/bench/result/subject"
 )
 
 // fileOf returns a history from a file, with the checker's result after some edits.
@@ -23,7 +23,7 @@ func fileOf(s Stored, script string, edits ...edit) *Evidence {
 }
 
 // causesOf returns the causes in the order of their ranks.
-func causesOf(e *Evidence) report.Causes {
+func causesOf(e *Evidence) result.Causes {
 	e.complete(e.checked)
 	causes, _ := e.weigh(e.applyRules())
 	return causes

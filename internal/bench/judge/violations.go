@@ -8,8 +8,8 @@ import (
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/cluster/protocol"
 	"maelraft/internal/bench/history"
-	"maelraft/internal/bench/subject"
-	"maelraft/internal/bench/wording"
+	"maelraft/internal/bench/result/subject"
+	"maelraft/internal/bench/result/wording"
 )
 
 // noteMalformed records each malformed reply as a protocol violation.

@@ -8,7 +8,7 @@ import (
 
 	"maelraft/internal/base/printable"
 	"maelraft/internal/bench/faults/faultplan"
-	"maelraft/internal/bench/spec"
+	"maelraft/internal/bench/options/spec"
 )
 
 // headers returns the header of a test, and the brief one for a terminal. The report has all the

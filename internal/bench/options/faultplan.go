@@ -10,7 +10,7 @@ import (
 	"maelraft/internal/bench/cluster/process"
 	"maelraft/internal/bench/faults"
 	"maelraft/internal/bench/faults/faultplan"
-	"maelraft/internal/bench/spec"
+	"maelraft/internal/bench/options/spec"
 )
 
 // recoverySeconds is how long a test that a plan has extended lasts after the plan's last time.

@@ -8,7 +8,7 @@ import (
 
 	"maelraft/internal/bench/faults"
 	"maelraft/internal/bench/options/shell"
-	"maelraft/internal/bench/spec"
+	"maelraft/internal/bench/options/spec"
 	"maelraft/internal/bench/store"
 )
 

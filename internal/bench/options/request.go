@@ -6,10 +6,10 @@ import (
 
 	"maelraft/internal/bench/cluster/clock"
 	"maelraft/internal/bench/faults"
+	"maelraft/internal/bench/options/spec"
 	"maelraft/internal/bench/raft/course"
 	"maelraft/internal/bench/raft/scenario"
-	"maelraft/internal/bench/report"
-	"maelraft/internal/bench/spec"
+	"maelraft/internal/bench/result"
 )
 
 const intervalFlag = "--nemesis-interval"
@@ -75,13 +75,13 @@ const (
 
 // lastCut returns the cut that ends a challenge's test with partitions, or nil. The random
 // partitions may heal early. The seed selects the node.
-func (o Request) lastCut(settle time.Duration) *report.LastCut {
+func (o Request) lastCut(settle time.Duration) *result.LastCut {
 	nodes := o.nodeNames()
 	if !o.Added.LastCut || !slices.Contains(o.faults(), faults.Partition) || len(nodes) < 2 {
 		return nil
 	}
 	limit := seconds(o.TimeLimit)
-	cut := &report.LastCut{
+	cut := &result.LastCut{
 		Node: nodes[clock.Stream(o.Seed, "nemesis", "last cut").IntN(len(nodes))],
 		At:   max(limit-lastCutBefore, limit/2),
 	}

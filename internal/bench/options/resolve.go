@@ -10,7 +10,7 @@ import (
 	"maelraft/internal/bench/cluster/network"
 	"maelraft/internal/bench/faults"
 	"maelraft/internal/bench/faults/faultplan"
-	"maelraft/internal/bench/spec"
+	"maelraft/internal/bench/options/spec"
 	"maelraft/maelstrom/transport"
 )
 

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"maelraft/internal/bench/checker/isolation"
+	"maelraft/internal/bench/options/spec"
 	"maelraft/internal/bench/raft/scenario"
-	"maelraft/internal/bench/spec"
 	"maelraft/internal/bench/workload"
 	"maelraft/internal/bench/workload/broadcast"
 	"maelraft/internal/bench/workload/counter"

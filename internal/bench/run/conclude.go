@@ -8,33 +8,34 @@ import (
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/diagnosis"
 	"maelraft/internal/bench/judge"
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/result"
 	"maelraft/internal/bench/store"
+	"maelraft/internal/bench/summary"
 )
 
 // conclude checks the finished history, has the judge decide, and prints and stores the result. It
 // returns the error that has left the test without a verdict, if there is one.
 func (b *bench) conclude(ctx context.Context) (store.Result, error) {
-	if b.Failure == nil {
-		ops := printable.Count(len(b.History.Ops), "operation", "operations")
+	if b.evidence.Failure == nil {
+		ops := printable.Count(len(b.evidence.History.Ops), "operation", "operations")
 		b.out.Doing("Checking %s ...", ops)
 	}
 	if b.cluster != nil {
-		b.AllMessages = b.cluster.Net.Snapshot()
+		b.evidence.AllMessages = b.cluster.Net.Snapshot()
 	}
-	b.AlwaysSaturated = b.starved()
+	b.evidence.AlwaysSaturated = b.starved()
 	r := b.measure()
-	checked, err := judge.Check(ctx, b.workload, b.History)
+	checked, err := judge.Check(ctx, b.workload, b.evidence.History)
 	if err != nil {
 		return r, err
 	}
-	hasVerdict := judge.Decide(&r.Result, &b.Evidence, checked)
-	Explain(&r, &b.Evidence)
+	hasVerdict := judge.Decide(&r.Result, &b.evidence, checked)
+	Explain(&r, &b.evidence)
 	switch {
 	case !hasVerdict:
 		b.presentAborted(&r)
-		return r, b.Failure
-	case b.Failure != nil && b.End == 0 && r.Verdict == checker.Unknown:
+		return r, b.evidence.Failure
+	case b.evidence.Failure != nil && b.evidence.End == 0 && r.Verdict == checker.Unknown:
 		b.presentUnstarted(&r)
 	default:
 		b.present(&r)
@@ -73,8 +74,8 @@ func (b *bench) present(r *store.Result) {
 // presentAborted is present for a test without a verdict.
 func (b *bench) presentAborted(r *store.Result) {
 	b.presentPartial(r)
-	if !b.Test.Caller.Answers {
-		b.Test.Caller.Fail(b.Failure)
+	if !b.spec.Caller.Answers {
+		b.spec.Caller.Fail(b.evidence.Failure)
 	}
 	b.presenter.answer(r.AnswerWithoutVerdict())
 }
@@ -83,7 +84,7 @@ func (b *bench) presentAborted(r *store.Result) {
 // or without the io_uring that they asked for.
 func (b *bench) presentUnstarted(r *store.Result) {
 	if !b.out.Brief() {
-		b.out.Say("Inconclusive: %s", b.Failure.Error())
+		b.out.Say("Inconclusive: %s", b.evidence.Failure.Error())
 	}
 	b.presentPartial(r)
 	a := r.AnswerWithoutVerdict()
@@ -104,15 +105,15 @@ func (b *bench) presentPartial(r *store.Result) {
 // the verdict.
 func (b *bench) store(r *store.Result) {
 	b.presenter.store(*r)
-	story := report.Story{
-		Facts: b.Facts, Result: r.Result, Conditions: b.Test.Output.Header.Conditions,
+	story := result.Story{
+		Facts: b.evidence.Facts, Result: r.Result, Conditions: b.spec.Output.Header.Conditions,
 		Command: r.Command, Challenge: r.Challenge,
 	}
-	if narrate := b.Test.Caller.Narrate; narrate != nil {
+	if narrate := b.spec.Caller.Narrate; narrate != nil {
 		story = narrate(story)
 	}
 	r.Lesson = story.Lesson
-	r.NotChecked = r.Unchecked()
+	r.NotChecked = summary.NotChecked(r.Result)
 	b.dir.WriteResult(story, &r.Result, r)
 	b.dir.Warn(b.out)
 }

@@ -11,8 +11,9 @@ import (
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/history"
 	"maelraft/internal/bench/judge"
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/result"
 	"maelraft/internal/bench/store"
+	"maelraft/internal/bench/summary"
 	"maelraft/internal/bench/workload/linkv"
 	"maelraft/maelstrom/transport"
 )
@@ -34,9 +35,9 @@ func TestDiagnosisReadsOnlyTheFilesOfTheBenchsOwnNodes(t *testing.T) {
 		e := &judge.Evidence{Dir: dir, History: &history.History{Ops: []*history.Op{op}}}
 		e.Test.Nodes.Cluster = cluster
 		var r store.Result
-		r.Conclude(report.Causes{{Text: "no reply", Strict: checker.Invalid, Op: op}})
+		r.Conclude(result.Causes{{Text: "no reply", Strict: checker.Invalid, Op: op}})
 		Explain(&r, e)
-		evidence := fmt.Sprint(r.FirstFinding().Evidence)
+		evidence := fmt.Sprint(summary.FirstFinding(r.Result).Evidence)
 		if strings.Contains(evidence, "KeyError") != (cluster == nil) {
 			t.Errorf("the cluster %v has the evidence %s", cluster, evidence)
 		}

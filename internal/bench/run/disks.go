@@ -33,7 +33,7 @@ type disks struct {
 // openDisks prepares the faults of disks, if the test has any. The bench watches the nodes' system
 // calls only if a fault needs that.
 func (b *bench) openDisks(cfg *process.Config) error {
-	names := b.Test.Faults.Names()
+	names := b.spec.Faults.Names()
 	if !slices.ContainsFunc(names, faultplan.OnDisks) {
 		return nil
 	}
@@ -41,7 +41,7 @@ func (b *bench) openDisks(cfg *process.Config) error {
 	b.disks.connections = map[string]*connections{}
 	for _, id := range cfg.Nodes {
 		dir := filepath.Join(b.dir.File(store.DataDir), id)
-		d, err := disk.New(dir, b.Test.Faults.Has(faultplan.PowerCut))
+		d, err := disk.New(dir, b.spec.Faults.Has(faultplan.PowerCut))
 		if err != nil {
 			return err
 		}
@@ -50,7 +50,7 @@ func (b *bench) openDisks(cfg *process.Config) error {
 	}
 	areProcesses := b.machine.Nodes == nil // a function makes no system calls of its own
 	if areProcesses && slices.ContainsFunc(names, faultplan.WatchesSyncs) {
-		b.Watched = true
+		b.evidence.Watched = true
 		cfg.Launch = b.disks.watching(cfg.Launch)
 	}
 	return nil
@@ -58,20 +58,21 @@ func (b *bench) openDisks(cfg *process.Config) error {
 
 // closeDisks adds the effects of the faults to the evidence. The nodes must have exited.
 func (b *bench) closeDisks() {
-	b.Disks, b.DiskFailure = b.disks.effects, b.disks.failure
-	hasCutInVain := len(b.Disks.Cuts) > 0 && !b.Disks.Checked
+	b.evidence.Disks, b.evidence.DiskFailure = b.disks.effects, b.disks.failure
+	hasCutInVain := len(b.evidence.Disks.Cuts) > 0 && !b.evidence.Disks.Checked
 	for _, id := range slices.Sorted(maps.Keys(b.disks.byNode)) {
 		d := b.disks.byNode[id]
 		if file := d.StateFile(); hasCutInVain && file != "" {
-			b.Disks.Unreached = cmp.Or(b.Disks.Unreached, id+"/"+file)
+			b.evidence.Disks.Unreached = cmp.Or(b.evidence.Disks.Unreached, id+"/"+file)
 		}
 		d.Close()
 		watched := d.Watched()
-		if b.Test.Faults.Has(faultplan.SlowDisk) { // the delays of a scenario are no fault
-			b.Disks.DelayedSyncs += watched.Delayed
-			b.Disks.Undelayed = b.Disks.Undelayed || (watched.WasSlow && watched.WritesThrough)
+		if b.spec.Faults.Has(faultplan.SlowDisk) { // the delays of a scenario are no fault
+			b.evidence.Disks.DelayedSyncs += watched.Delayed
+			b.evidence.Disks.Undelayed = b.evidence.Disks.Undelayed ||
+				(watched.WasSlow && watched.WritesThrough)
 		}
-		b.RefusedRing = b.RefusedRing || watched.RefusedRing
+		b.evidence.RefusedRing = b.evidence.RefusedRing || watched.RefusedRing
 	}
 }
 

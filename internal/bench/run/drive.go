@@ -13,7 +13,7 @@ import (
 	"maelraft/internal/bench/faults"
 	"maelraft/internal/bench/history"
 	"maelraft/internal/bench/judge/observe"
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/terminal"
 	"maelraft/internal/bench/workload"
 	"maelraft/internal/bench/workload/linkv"
 )
@@ -33,7 +33,7 @@ type connection struct {
 	node   string
 }
 
-func (t *loadTarget) Nodes() []string { return t.Test.Nodes.Names }
+func (t *loadTarget) Nodes() []string { return t.spec.Nodes.Names }
 
 func (t *loadTarget) Connect(node string) (string, workload.RoundTrip) {
 	c := t.cluster.Net.AddClient()
@@ -56,7 +56,8 @@ func (t *loadTarget) mayRecover(since *history.Op) bool {
 	if t.remote != nil { // a running cluster can have faults that the bench cannot see
 		return true
 	}
-	return t.StarvedIn(observe.Loading) || t.hasRepliedLate(since.Node) || t.faultExplains(since)
+	return t.evidence.StarvedIn(observe.Loading) || t.hasRepliedLate(since.Node) ||
+		t.faultExplains(since)
 }
 
 // faultExplains reports whether a fault can explain the silence that began with an operation. A
@@ -93,7 +94,7 @@ func (t *loadTarget) Heal(ctx context.Context) error {
 		t.processFaults.Heal(ctx)
 	}
 	t.nemesis.Heal(ctx, t.load.Down...)
-	held := t.Test.Faults.Plan.Lines.Held(t.recorder.Now())
+	held := t.spec.Faults.Plan.Lines.Held(t.recorder.Now())
 	clock.Sleep(ctx, held) // nodes cannot converge before
 	return context.Cause(ctx)
 }
@@ -105,7 +106,7 @@ func (b *bench) drive(ctx context.Context) error {
 	}
 	b.load.Listener = b.workload // loadWorkload may have hidden its optional interfaces
 	before := b.cluster.Processor()
-	defer func() { b.Stalls = b.findStalls() }()
+	defer func() { b.evidence.Stalls = b.findStalls() }()
 	b.recorder.Begin()
 	b.journal.Begin(b.clock.At(b.recorder.Begun())) // the same origin, even after a stall
 	if b.remote != nil {
@@ -113,18 +114,20 @@ func (b *bench) drive(ctx context.Context) error {
 	}
 	side, stop := context.WithCancel(ctx)
 	saturated := b.busy()
-	b.Gauge.Start(observe.Loading)
-	defer b.Gauge.Stop()
+	b.evidence.Gauge.Start(observe.Loading)
+	defer b.evidence.Gauge.Stop()
 	var wg sync.WaitGroup
 	b.startNemesis(ctx, side, &wg)
 	wg.Go(func() { b.out.Progress(side, b.progress) })
 	wg.Go(func() { b.presenter.follow(side) })
 	err := b.runLoad(ctx)
-	b.End, b.Saturated, b.processor = b.recorder.Now(), saturated(), b.cluster.Processor()
+	b.evidence.End = b.recorder.Now()
+	b.evidence.Saturated = saturated()
+	b.processor = b.cluster.Processor()
 	for id := range before {
 		b.processor[id] -= before[id]
 	}
-	b.Gauge.Start(observe.Finishing)
+	b.evidence.Gauge.Start(observe.Finishing)
 	stop()
 	wg.Wait()
 	if err == nil {
@@ -149,7 +152,7 @@ func (b *bench) drive(ctx context.Context) error {
 
 // awaitFirstLeader shows the judge whether a cluster that has refused its whole load was only late.
 func (b *bench) awaitFirstLeader(ctx context.Context) error {
-	t := b.Test
+	t := b.spec
 	needsSuccess := !t.Rules.SafetyOnly && len(t.Load.Scenarios) == 0
 	if !t.Load.NeedsMajority || t.Rules.Quirks || !needsSuccess || !b.load.WasRefused() {
 		return nil
@@ -161,22 +164,22 @@ func (b *bench) awaitFirstLeader(ctx context.Context) error {
 
 // runFinals heals the faults and runs the final operations.
 func (b *bench) runFinals(ctx context.Context) error {
-	if b.Test.Load.NeedsMajority && !b.Test.Rules.Quirks {
+	if b.spec.Load.NeedsMajority && !b.spec.Rules.Quirks {
 		b.load.MayRefuse = true
 		b.load.Down = b.stayingDown()
 		b.out.Doing("Load finished. Healing faults and reading every key ...")
-	} else if b.Test.Load.Settle > 0 {
+	} else if b.spec.Load.Settle > 0 {
 		b.out.Doing("Load finished. Healing faults and waiting %v for nodes to converge "+
-			"before the final operations ...", b.Test.Load.Settle)
+			"before the final operations ...", b.spec.Load.Settle)
 	}
 	finals, err := b.load.Finish(ctx)
-	b.Finals = &finals
-	if b.Test.Load.Ends {
+	b.evidence.Finals = &finals
+	if b.spec.Load.Ends {
 		b.net = b.messages()
 		if b.remote == nil {
 			b.recorder.Note(history.Talk, b.cluster.Net.Talk(), nil)
 		}
-		if err == nil && !b.Test.Rules.Quirks {
+		if err == nil && !b.spec.Rules.Quirks {
 			b.findForwardingLoop(ctx)
 		}
 	}
@@ -186,8 +189,8 @@ func (b *bench) runFinals(ctx context.Context) error {
 // stayingDown returns the nodes that are not restarted for the final reads. A plan that kills a
 // minority until the end tests the failover, and nodes without a directory need not survive more.
 func (b *bench) stayingDown() []string {
-	nodes := b.Test.Nodes
-	down := b.nemesis.KilledForGood(b.Test.Faults.Plan.Lines)
+	nodes := b.spec.Nodes
+	down := b.nemesis.KilledForGood(b.spec.Faults.Plan.Lines)
 	isMajorityUp := len(nodes.Names)-len(down) >= members.Majority(len(nodes.Names))
 	if nodes.Storage == diagnosis.InDirectories || !isMajorityUp {
 		return nil
@@ -197,7 +200,7 @@ func (b *bench) stayingDown() []string {
 
 // holdLastCut waits while the cut that a challenge adds outlasts the load.
 func (b *bench) holdLastCut(ctx context.Context) {
-	if cut := b.Test.Faults.LastCut; cut != nil && cut.Outlasts > 0 {
+	if cut := b.spec.Faults.LastCut; cut != nil && cut.Outlasts > 0 {
 		b.out.Doing("Load finished. Keeping %s cut off for another %v ...", cut.Node, cut.Outlasts)
 		clock.Sleep(ctx, cut.Outlasts)
 	}
@@ -213,10 +216,10 @@ func (b *bench) messages() *network.Stats {
 }
 
 // progress returns the current progress of the test.
-func (b *bench) progress() report.Progress {
+func (b *bench) progress() terminal.Progress {
 	invoked, ended := b.recorder.Counts()
-	p := report.Progress{
-		At: b.recorder.Now(), Limit: b.Test.Load.TimeLimit, Invoked: invoked, Ended: ended,
+	p := terminal.Progress{
+		At: b.recorder.Now(), Limit: b.spec.Load.TimeLimit, Invoked: invoked, Ended: ended,
 	}
 	if b.remote == nil {
 		p.Messages = fmt.Sprintf(", %d messages between nodes",

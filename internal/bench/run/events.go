@@ -22,7 +22,7 @@ type event struct {
 // tellEvents prints the events of the load until ctx is canceled. It polls for them, so that a
 // reader who blocks the output cannot delay a fault.
 func (b *bench) tellEvents(ctx context.Context) {
-	if len(b.Test.Load.Scenarios) > 0 {
+	if len(b.spec.Load.Scenarios) > 0 {
 		return // a scenario has its own steps
 	}
 	toldPhases, toldLeaders := 0, 1 // the first leader replaces none
@@ -52,7 +52,7 @@ func (b *bench) tellEvents(ctx context.Context) {
 // tell prints an event.
 func (b *bench) tell(when, text string) {
 	say := b.out.Event
-	if b.Test.Caller.Answers {
+	if b.spec.Caller.Answers {
 		say = b.out.Doing // a series has one screen for several tests
 	}
 	say("%9s  %s", when, text)

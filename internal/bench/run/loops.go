@@ -31,12 +31,12 @@ const (
 func (b *bench) findForwardingLoop(ctx context.Context) {
 	busy := b.messageRate(ctx, idleSample)
 	b.mayLoop = busy > 0
-	if busy < idleRate*len(b.Test.Nodes.Names) {
+	if busy < idleRate*len(b.spec.Nodes.Names) {
 		return
 	}
 	isolated := network.Grudge{}
-	for _, src := range b.Test.Nodes.Names {
-		for _, dest := range b.Test.Nodes.Names {
+	for _, src := range b.spec.Nodes.Names {
+		for _, dest := range b.spec.Nodes.Names {
 			isolated.Cut(src, dest)
 		}
 	}
@@ -60,7 +60,7 @@ func (b *bench) findSlowLoop() {
 	if !b.mayLoop || b.remote != nil {
 		return
 	}
-	if loop := diagnosis.DescribeLoop(b.Dir, b.load.History()); loop != "" {
+	if loop := diagnosis.DescribeLoop(b.evidence.Dir, b.load.History()); loop != "" {
 		b.recorder.Note(checker.Flood, loop, nil)
 	}
 }

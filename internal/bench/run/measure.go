@@ -9,24 +9,24 @@ import (
 	"maelraft/internal/bench/figures"
 	"maelraft/internal/bench/history"
 	"maelraft/internal/bench/judge"
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/result"
 	"maelraft/internal/bench/store"
 )
 
 // measure completes the evidence, and returns a result without verdicts.
 func (b *bench) measure() store.Result {
-	b.Facts = b.facts()
+	b.evidence.Facts = b.facts()
 	if b.machine.Ended != nil {
-		b.machine.Ended(&b.Evidence)
+		b.machine.Ended(&b.evidence)
 	}
-	t, facts := b.Test, b.Facts
+	t, facts := b.spec, b.evidence.Facts
 	r := store.Result{
 		Test: t, Options: t.Output.Options(facts.ElectionTimeout), Challenge: t.Caller.Challenge,
-		Command: t.Output.Command(b.dir.File(store.FaultsFile)), Failure: b.Failure,
-		Result: report.Result{
+		Command: t.Output.Command(b.dir.File(store.FaultsFile)), Failure: b.evidence.Failure,
+		Result: result.Result{
 			Quirks: t.Rules.Quirks, LeaderWatched: b.watched, Figures: facts.Measure(),
 			Begun: b.recorder.Begun(), Workload: t.Load.Workload, Seed: t.Seed,
-			Patience: t.Load.ReplyTimeout, Store: b.Dir,
+			Patience: t.Load.ReplyTimeout, Store: b.evidence.Dir,
 		},
 	}
 	r.Faults = facts.CountFaults(t.Faults.Names(), r.Figures, b.remote == nil)
@@ -35,10 +35,11 @@ func (b *bench) measure() store.Result {
 		r.Faults.Late = b.nemesis.Lateness()
 	}
 	r.Faults.Talked = b.cluster != nil && len(b.cluster.Net.Talk()) > 0
-	if cut := t.Faults.LastCut; cut != nil && b.End > cut.At {
+	if cut := t.Faults.LastCut; cut != nil && b.evidence.End > cut.At {
 		r.LastCut = cut
 	}
-	if from := t.Faults.StaleFrom; b.End > from && facts.Net.Services["seq-kv"].Requests > 0 {
+	from := t.Faults.StaleFrom
+	if b.evidence.End > from && facts.Net.Services["seq-kv"].Requests > 0 {
 		r.StaleFrom = from
 	}
 	return r
@@ -46,15 +47,16 @@ func (b *bench) measure() store.Result {
 
 // facts collects the raw data of the load phase.
 func (b *bench) facts() *figures.Facts {
-	t := b.Test
+	t := b.spec
 	f := &figures.Facts{
-		Nodes: t.Nodes.Names, Ops: judge.InPhase(b.History.Ops, history.Load),
-		End: b.End, Samples: b.board.All(), Late: &clock.Lateness{}, Latency: t.Faults.Delay.Mean,
+		Nodes: t.Nodes.Names, Ops: judge.InPhase(b.evidence.History.Ops, history.Load),
+		End: b.evidence.End, Samples: b.board.All(), Late: &clock.Lateness{},
+		Latency:        t.Faults.Delay.Mean,
 		ChangesMembers: t.Faults.Has(faults.Members), Patience: t.Load.ReplyTimeout,
 		ElectionTimeout: t.Nodes.ElectionTimeout, Phases: []faults.Phase{{}},
-		Processor: b.processor, Disks: b.Disks,
+		Processor: b.processor, Disks: b.evidence.Disks,
 	}
-	isAfterLoad := func(s members.Sample) bool { return s.At > b.End }
+	isAfterLoad := func(s members.Sample) bool { return s.At > b.evidence.End }
 	f.Leaders = slices.DeleteFunc(b.leaders(), isAfterLoad)
 	if b.cluster != nil { // it may have failed to start
 		f.Net, f.Late = b.cluster.Net.Snapshot(), &b.cluster.Net.Late
@@ -62,8 +64,8 @@ func (b *bench) facts() *figures.Facts {
 	if b.net != nil {
 		f.Net = *b.net
 	}
-	if b.Finals != nil && b.Test.Load.Ends {
-		f.Finals = b.Finals.Asked
+	if b.evidence.Finals != nil && b.spec.Load.Ends {
+		f.Finals = b.evidence.Finals.Asked
 	}
 	if b.nemesis != nil {
 		f.Phases = b.nemesis.Record()

@@ -17,7 +17,7 @@ import (
 // final operations need them, and canceling an init would make the node reply to a closed client.
 // It returns after it has played the lines of a plan that start at 0 s, ahead of the load.
 func (b *bench) startNemesis(ctx, side context.Context, wg *sync.WaitGroup) {
-	t, nodes := b.Test, b.Test.Nodes.Names
+	t, nodes := b.spec, b.spec.Nodes.Names
 	var askers []*members.Asker
 	if b.watched {
 		for _, a := range members.NewAskers(b.cluster.Net, nodes, b.board) {
@@ -72,8 +72,8 @@ func (b *bench) startNemesis(ctx, side context.Context, wg *sync.WaitGroup) {
 
 // killAfterLoad kills all nodes if the plan says so, or if the test has random kills.
 func (b *bench) killAfterLoad() {
-	lines := slices.Clone(b.Test.Faults.Plan.Lines)
-	if last, ok := b.nemesis.LastKill(b.Test.Faults.Drawn); ok && b.Test.Faults.KillsAll {
+	lines := slices.Clone(b.spec.Faults.Plan.Lines)
+	if last, ok := b.nemesis.LastKill(b.spec.Faults.Drawn); ok && b.spec.Faults.KillsAll {
 		lines = append(lines, last)
 	}
 	for _, l := range lines {
@@ -92,5 +92,5 @@ func (b *bench) confirmFaults() error {
 		return nil
 	}
 	why := "a kill or a pause has not taken effect, because " + err.Error()
-	return &members.OptionError{Option: "--bin " + b.Test.Nodes.Bin, Why: why}
+	return &members.OptionError{Option: "--bin " + b.spec.Nodes.Bin, Why: why}
 }

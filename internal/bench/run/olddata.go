@@ -7,7 +7,7 @@ import (
 
 	"maelraft/internal/base/datadir"
 	"maelraft/internal/bench/cluster/process"
-	"maelraft/internal/bench/spec"
+	"maelraft/internal/bench/options/spec"
 )
 
 // oldDataWarning returns a warning if the arguments of maelstrom test give the nodes a directory

@@ -8,10 +8,11 @@ import (
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/cluster/network"
 	"maelraft/internal/bench/cluster/protocol"
-	"maelraft/internal/bench/report"
-	"maelraft/internal/bench/spec"
+	"maelraft/internal/bench/options/spec"
+	"maelraft/internal/bench/result"
 	"maelraft/internal/bench/store"
 	"maelraft/internal/bench/store/jepsenstore"
+	"maelraft/internal/bench/summary"
 )
 
 // maelstromPresenter is the presenter of maelstrom test, whose output and files scripts read.
@@ -22,7 +23,7 @@ type maelstromPresenter struct {
 
 func (p maelstromPresenter) open() error {
 	p.b.out.Verbatim()
-	dir, log, err := store.CreateForJepsen(p.b.Test.Output.Store, p.b.Test.Load.Workload)
+	dir, log, err := store.CreateForJepsen(p.b.spec.Output.Store, p.b.spec.Load.Workload)
 	if err != nil {
 		return err
 	}
@@ -43,7 +44,7 @@ func (p maelstromPresenter) follow(ctx context.Context) {
 }
 
 func (p maelstromPresenter) store(r store.Result) {
-	p.b.dir.Record("Maelstrom's files", jepsenstore.Write(p.b.Dir, p.b.jepsenRun(r)))
+	p.b.dir.Record("Maelstrom's files", jepsenstore.Write(p.b.evidence.Dir, p.b.jepsenRun(r)))
 }
 
 // conclude leaves the last screen to the results map, whose figures tutorials refer to, if a valid
@@ -64,11 +65,11 @@ func (p maelstromPresenter) giveUp(r store.Result) {
 		p.b.out.Say("Note: %s", note)
 	}
 	p.b.out.Say("There is no verdict. Partial report: %s. Node logs (stderr): %s",
-		p.b.dir.File(report.PageFile), p.b.dir.File(store.LogsDir))
+		p.b.dir.File(result.PageFile), p.b.dir.File(store.LogsDir))
 }
 
 // answer prints the answer only on a terminal.
-func (p maelstromPresenter) answer(a report.Answer) {
+func (p maelstromPresenter) answer(a summary.Answer) {
 	if p.oldData != "" {
 		a.Notes = append([]string{p.oldData}, a.Notes...)
 	}
@@ -91,9 +92,9 @@ func withoutQuirksFlag(notes []string, violations []*protocol.Violation) []strin
 // jepsenRun describes a finished test for jepsenstore.Write and jepsenstore.Results.
 func (b *bench) jepsenRun(r store.Result) jepsenstore.Run {
 	run := jepsenstore.Run{
-		History: b.History, HistoryFile: b.dir.File(store.HistoryFile),
+		History: b.evidence.History, HistoryFile: b.dir.File(store.HistoryFile),
 		MessagesFile: b.dir.File(network.MessagesFile),
-		LeastOK:      b.Test.Rules.LeastOK, Checked: r.Checked, Verdict: r.Verdict,
+		LeastOK:      b.spec.Rules.LeastOK, Checked: r.Checked, Verdict: r.Verdict,
 	}
 	run.Not, run.AlsoNot = jepsenstore.RuledOutModels(r.Checked.Official.Kinds())
 	if b.cluster != nil { // it may have failed to start

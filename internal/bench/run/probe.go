@@ -13,14 +13,14 @@ import (
 // probe tries the bench's own requests on a throwaway node, if the test needs them, and decides
 // whether the nodes are polled for their status.
 func (b *bench) probe(ctx context.Context, cfg process.Config) (err error) {
-	b.watched = b.Test.Nodes.Watch
-	if b.Test.Nodes.Probe {
+	b.watched = b.spec.Nodes.Watch
+	if b.spec.Nodes.Probe {
 		b.announceProbe("status (--watch-leader off skips this)")
 		if b.watched, err = members.ProbeStatus(ctx, cfg, true); err != nil {
 			return err
 		}
 	}
-	if !b.Test.Faults.Has(faults.Members) {
+	if !b.spec.Faults.Has(faults.Members) {
 		return nil
 	}
 	b.announceProbe(members.AdminConfiguration)
@@ -38,12 +38,12 @@ func (b *bench) announceProbe(request string) {
 // faults or wants the leader, and status is not known to work. Otherwise it returns nil. The nodes
 // do not notice it, so --watch-leader off does not prevent it.
 func (b *bench) overhearLeader() network.Filter {
-	hasAnswered := b.watched && b.Test.Nodes.Probe
-	matters := b.Test.Nodes.Watch || len(b.Test.Faults.Names()) > 0
+	hasAnswered := b.watched && b.spec.Nodes.Probe
+	matters := b.spec.Nodes.Watch || len(b.spec.Faults.Names()) > 0
 	if !matters || hasAnswered || b.remote != nil {
 		return nil
 	}
-	b.overheard = raftmsg.NewLeadership(raftmsg.ValidNames(b.Test.Nodes.RaftNames))
+	b.overheard = raftmsg.NewLeadership(raftmsg.ValidNames(b.spec.Nodes.RaftNames))
 	return func(p *network.Packet) network.Action {
 		b.overheard.Observe(b.recorder.Now(), p.Src, p.Dest, p.Body)
 		return network.Pass

@@ -177,11 +177,12 @@ const missedFaultNote = "missed-fault"
 func (b *bench) noteMissedFault(node string, since time.Time, err error) {
 	b.missedMu.Lock()
 	defer b.missedMu.Unlock()
-	if !slices.ContainsFunc(b.Missed, func(m judge.MissedFault) bool { return m.Node == node }) {
+	if !slices.ContainsFunc(b.evidence.Missed,
+		func(m judge.MissedFault) bool { return m.Node == node }) {
 		b.out.Alert(fmt.Sprintf("WARN %s has not injected a fault: %v", node, err))
 	}
 	m := judge.MissedFault{Node: node, Since: b.recorder.Since(since), Error: err.Error()}
 	// A node that has returned during the last pause has not been asked yet.
 	m.Until = b.recorder.Note(missedFaultNote, m, nil).Time - reachPause
-	b.Missed = append(b.Missed, m)
+	b.evidence.Missed = append(b.evidence.Missed, m)
 }

@@ -20,7 +20,7 @@ import (
 	"maelraft/internal/bench/cluster/network"
 	"maelraft/internal/bench/faults"
 	"maelraft/internal/bench/options"
-	"maelraft/internal/bench/spec"
+	"maelraft/internal/bench/options/spec"
 	"maelraft/internal/bench/store"
 )
 

@@ -20,19 +20,20 @@ import (
 	"maelraft/internal/bench/history"
 	"maelraft/internal/bench/judge"
 	"maelraft/internal/bench/judge/observe"
+	"maelraft/internal/bench/options/spec"
 	"maelraft/internal/bench/raft/raftmsg"
 	"maelraft/internal/bench/raft/scenario"
-	"maelraft/internal/bench/report"
 	"maelraft/internal/bench/run/inprocess"
-	"maelraft/internal/bench/spec"
 	"maelraft/internal/bench/store"
+	"maelraft/internal/bench/terminal"
 	"maelraft/internal/bench/workload"
 	"maelraft/maelstrom/transport"
 )
 
 // bench runs one test. It holds the parts that are running, and collects the evidence.
 type bench struct {
-	judge.Evidence
+	spec     spec.Test
+	evidence judge.Evidence
 
 	// The bench's access to the machine, which tests replace.
 	machine inprocess.Machine
@@ -42,7 +43,7 @@ type bench struct {
 	busy    func() func() bool // starts a measurement of CPU saturation
 
 	presenter presenter
-	out       *report.Printer
+	out       *terminal.Printer
 	dir       *store.Dir
 	tempDir   string // where maelraft's node keeps its log without a data directory, or ""
 	journal   *network.Journal
@@ -76,8 +77,8 @@ type bench struct {
 // (*process.CrashError), the store could not be written, or ctx was canceled before the load.
 func Test(ctx context.Context, t spec.Test, stdout io.Writer) (store.Result, error) {
 	b := &bench{
-		Evidence: judge.Evidence{Test: t}, workload: t.Load.New(),
-		out: report.NewPrinter(stdout, t.Output.Quiet),
+		spec: t, evidence: judge.Evidence{Test: t}, workload: t.Load.New(),
+		out: terminal.NewPrinter(stdout, t.Output.Quiet),
 	}
 	b.presenter = ownPresenter{b}
 	if t.Output.AsMaelstrom {
@@ -96,9 +97,9 @@ func Test(ctx context.Context, t spec.Test, stdout io.Writer) (store.Result, err
 // the real machine has no effect.
 func (b *bench) useMachine(m inprocess.Machine) {
 	b.machine, b.clock, b.sleep, b.busy = m, clock.New(), clock.SleepExactly, clock.Saturation
-	switch nodes := b.Test.Nodes; {
+	switch nodes := b.spec.Nodes; {
 	case nodes.Cluster != nil:
-		injects := len(b.Test.Faults.Names()) > 0
+		injects := len(b.spec.Faults.Names()) > 0
 		b.remote = &remote{nodes: nodes.Cluster, renewal: faultRenewal, injects: injects}
 		b.launch = process.Function(transport.Attach(nodes.Cluster, transport.NewTest()))
 	case nodes.MaelstromLauncher:
@@ -111,9 +112,9 @@ func (b *bench) useMachine(m inprocess.Machine) {
 		b.launch, b.sleep = m.Nodes, clock.Sleep
 		b.busy = func() func() bool { return func() bool { return m.Saturated } }
 	}
-	b.Gauge.Measure = m.Strain
+	b.evidence.Gauge.Measure = m.Strain
 	if m.Strain == nil {
-		b.Gauge.Measure = func() func() clock.Strain { return b.watch.Strain(b.busy) }
+		b.evidence.Gauge.Measure = func() func() clock.Strain { return b.watch.Strain(b.busy) }
 	}
 }
 
@@ -121,12 +122,12 @@ func (b *bench) useMachine(m inprocess.Machine) {
 func (b *bench) run(ctx context.Context) (_ store.Result, err error) {
 	inner, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
-	t := b.Test
-	b.Dir = b.dir.Path
+	t := b.spec
+	b.evidence.Dir = b.dir.Path
 	if b.machine.Starting != nil {
-		b.machine.Starting(b.Dir, fail)
+		b.machine.Starting(b.evidence.Dir, fail)
 	}
-	if b.journal, err = network.OpenJournal(b.Dir, t.Output.MessagesLimit); err != nil {
+	if b.journal, err = network.OpenJournal(b.evidence.Dir, t.Output.MessagesLimit); err != nil {
 		return store.Result{}, err
 	}
 	file, err := b.dir.CreateHistory(history.Header{
@@ -135,23 +136,23 @@ func (b *bench) run(ctx context.Context) (_ store.Result, err error) {
 	if err != nil {
 		return store.Result{}, err
 	}
-	b.stale = newStaleness(b.Test.Faults.StaleFrom)
+	b.stale = newStaleness(b.spec.Faults.StaleFrom)
 	b.recorder = history.NewRecorder(file.Write, b.stale.observe)
 	b.board = &members.Board{Now: b.recorder.Now}
 	b.fail, b.starved = fail, b.busy()
 	b.watch = clock.NewWatch(inner, func(d time.Duration) { b.recorder.Note("standstill", d, nil) })
-	b.Gauge.Start(observe.Starting)
+	b.evidence.Gauge.Start(observe.Starting)
 	err = b.test(inner)
-	b.Gauge.Stop()
+	b.evidence.Gauge.Stop()
 	b.watch.Stop()
 	b.dir.Record(network.MessagesFile, b.journal.Close())
 	b.storeFaults()
 	b.findSlowLoop() // the history ends here
 	b.dir.Record(store.HistoryFile, file.Close())
-	b.History = b.load.History()
+	b.evidence.History = b.load.History()
 	defer b.out.Clear()
 	defer b.dir.Warn(b.out) // the report may have filled the disk, in jepsen.log
-	b.RecordEnding(err, ctx.Err() != nil)
+	b.evidence.RecordEnding(err, ctx.Err() != nil)
 	return b.conclude(context.WithoutCancel(ctx))
 }
 
@@ -160,11 +161,11 @@ func (b *bench) run(ctx context.Context) (_ store.Result, err error) {
 func (b *bench) test(ctx context.Context) error {
 	b.header()
 	target := &loadTarget{bench: b, timeouts: map[connection]int{}}
-	l := b.Test.Load
+	l := b.spec.Load
 	b.load = load.New(target, b.loadWorkload(), load.Options{
-		Workload: l.Workload, Seed: b.Test.Seed, TimeLimit: l.TimeLimit, Threads: l.Threads,
+		Workload: l.Workload, Seed: b.spec.Seed, TimeLimit: l.TimeLimit, Threads: l.Threads,
 		Gap: l.Gap, Patience: l.ReplyTimeout, Settle: l.Settle, Reusable: l.Reusable,
-		Quirks: b.Test.Rules.Quirks, Watch: b.watch, FinalPerThread: l.MaelstromPhases,
+		Quirks: b.spec.Rules.Quirks, Watch: b.watch, FinalPerThread: l.MaelstromPhases,
 	}, b.recorder)
 	b.load.MayRecover = target.mayRecover
 	cfg := b.clusterConfig()
@@ -175,11 +176,11 @@ func (b *bench) test(ctx context.Context) error {
 	if err := b.openDisks(&cfg); err != nil {
 		return err
 	}
-	if b.Test.Output.LogStderr {
+	if b.spec.Output.LogStderr {
 		cfg.Stderr = os.Stderr
 	}
 	cfg.Network.Filter = b.overhearLeader() // from the start, when the first election takes place
-	if len(b.Test.Load.Scenarios) > 0 {     // it has no faults to aim
+	if len(b.spec.Load.Scenarios) > 0 {     // it has no faults to aim
 		cfg.Network.Filter = b.prologue.Filter
 	}
 	var err error
@@ -199,15 +200,15 @@ func (b *bench) test(ctx context.Context) error {
 
 // header prints the settings of the test, and the warnings about them.
 func (b *bench) header() {
-	h := b.Test.Output.Header
+	h := b.spec.Output.Header
 	if b.out.Brief() {
-		h = b.Test.Output.BriefHeader
+		h = b.spec.Output.BriefHeader
 	}
 	b.out.Say("%s", h.Title)
 	for _, line := range h.Conditions {
 		b.out.Say("  %s", line)
 	}
-	for _, warning := range b.Test.Output.Warnings() {
+	for _, warning := range b.spec.Output.Warnings() {
 		b.out.Warn(warning)
 	}
 }
@@ -215,7 +216,7 @@ func (b *bench) header() {
 // loadWorkload returns the workload for package load. A wrapper hides the optional interfaces
 // load.Shared and load.Scripted, with which a workload is scheduled as in Maelstrom.
 func (b *bench) loadWorkload() workload.Workload {
-	if b.Test.Load.MaelstromPhases {
+	if b.spec.Load.MaelstromPhases {
 		return b.workload
 	}
 	return struct{ workload.Workload }{b.workload}
@@ -230,7 +231,7 @@ func (b *bench) stopNodes() {
 }
 
 func (b *bench) clusterConfig() process.Config {
-	t, nodes := b.Test, b.Test.Nodes
+	t, nodes := b.spec, b.spec.Nodes
 	return process.Config{
 		Nodes: nodes.Names, Launch: b.launch, Args: nodes.Args, Watch: b.watch,
 		Network: network.Config{
@@ -241,7 +242,7 @@ func (b *bench) clusterConfig() process.Config {
 		},
 		LogDir: b.dir.File(store.LogsDir), LogLimit: t.Output.LogLimit,
 		DataFlag: nodes.DataFlag, DataDir: b.dir.File(store.DataDir),
-		RunFlag: nodes.RunFlag, Run: filepath.Base(b.Dir),
+		RunFlag: nodes.RunFlag, Run: filepath.Base(b.evidence.Dir),
 		MaxRSS: nodes.MaxRSS, NoServices: nodes.NoServices, MustRead: t.Rules.Raft,
 		Views: func(node, key string) services.View {
 			return b.stale.view(b.recorder.Now(), node, key)
@@ -257,7 +258,7 @@ func (b *bench) clusterConfig() process.Config {
 // user need not wait for the end of the test.
 func (b *bench) note(v *protocol.Violation) {
 	v.At = b.recorder.Now()
-	if b.Violations.Add(v) && !b.Test.Rules.Quirks {
+	if b.evidence.Violations.Add(v) && !b.spec.Rules.Quirks {
 		b.out.Warn("WARN " + v.Error())
 	}
 }

@@ -7,7 +7,6 @@ import (
 
 	"maelraft/internal/base/cli"
 	"maelraft/internal/bench/cluster/load"
-	"maelraft/internal/bench/judge"
 	"maelraft/internal/bench/options"
 )
 
@@ -21,8 +20,8 @@ func TestMaelstromFinalOperations(t *testing.T) {
 		if err = errors.Join(err, refusal); err != nil {
 			t.Fatal(err)
 		}
-		b := &bench{Evidence: judge.Evidence{Test: o.Preview()}}
-		b.workload = b.Test.Load.New()
+		b := &bench{spec: o.Preview()}
+		b.workload = b.spec.Load.New()
 		w := b.loadWorkload()
 		_, scripted := w.(load.Scripted)
 		_, shared := w.(load.Shared)

@@ -12,36 +12,36 @@ import (
 	"maelraft/internal/bench/history"
 	"maelraft/internal/bench/raft/raftmsg"
 	"maelraft/internal/bench/raft/scenario"
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/result"
 	"maelraft/internal/bench/workload"
 	"maelraft/internal/bench/workload/linkv"
 )
 
 // runLoad runs the scenarios if there are any, and otherwise the workload's random operations.
 func (b *bench) runLoad(ctx context.Context) error {
-	if len(b.Test.Load.Scenarios) == 0 {
+	if len(b.spec.Load.Scenarios) == 0 {
 		return b.load.Load(ctx)
 	}
 	return b.load.Script(ctx, func(ctx context.Context) {
 		cfg := scenario.Config{
-			Nodes: b.Test.Nodes.Names, Network: b.cluster.Net, Seed: b.Test.Seed,
-			Now: b.recorder.Now, Limit: b.Test.Load.TimeLimit, Prologue: &b.prologue,
-			Names:   raftmsg.ValidNames(b.Test.Nodes.RaftNames),
-			Done:    func(s report.Scenario) { b.out.Doing("Scenario %s: %s", s.Name, s.Outcome()) },
+			Nodes: b.spec.Nodes.Names, Network: b.cluster.Net, Seed: b.spec.Seed,
+			Now: b.recorder.Now, Limit: b.spec.Load.TimeLimit, Prologue: &b.prologue,
+			Names:   raftmsg.ValidNames(b.spec.Nodes.RaftNames),
+			Done:    func(s result.Scenario) { b.out.Doing("Scenario %s: %s", s.Name, s.Outcome()) },
 			Waiting: b.sayWaiting,
 		}
-		if b.Test.Nodes.HasDirectories {
-			fault := cmp.Or(b.Test.Faults.InScenarios, faultplan.Kill)
+		if b.spec.Nodes.HasDirectories {
+			fault := cmp.Or(b.spec.Faults.InScenarios, faultplan.Kill)
 			cfg.Kill = func(nodes ...string) func() { return b.nemesis.Kill(ctx, fault, nodes...) }
 			cfg.Lag = b.nemesis.Lag
 		}
-		if b.Test.Caller.IsLesson {
-			cfg.Pause = b.Test.Faults.Delay.Mean
+		if b.spec.Caller.IsLesson {
+			cfg.Pause = b.spec.Faults.Delay.Mean
 		}
-		if b.Test.Load.Gap != 0 {
+		if b.spec.Load.Gap != 0 {
 			cfg.Client = scenarioClient{ctx, b, &sync.Mutex{}}
 		}
-		b.Scenarios = scenario.Run(ctx, cfg, b.Test.Load.Scenarios)
+		b.evidence.Scenarios = scenario.Run(ctx, cfg, b.spec.Load.Scenarios)
 	})
 }
 
@@ -49,7 +49,7 @@ func (b *bench) runLoad(ctx context.Context) error {
 func (b *bench) sayWaiting(what string, limit time.Duration) {
 	text := fmt.Sprintf("up to %.0f s for %s ...", limit.Seconds(), what)
 	b.out.Say("Waiting %s", text)
-	if waiting := b.Test.Caller.Waiting; waiting != nil {
+	if waiting := b.spec.Caller.Waiting; waiting != nil {
 		waiting(text)
 	}
 }

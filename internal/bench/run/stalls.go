@@ -13,10 +13,10 @@ const maxStalls = 3
 // findStalls describes the nodes that have left input unread or a line unfinished. That may explain
 // missing replies, but has no effect on the verdict. The nodes must still be running.
 func (b *bench) findStalls() (all []string) {
-	if b.nemesis != nil && b.Test.Faults.Has(faults.Pause) {
+	if b.nemesis != nil && b.spec.Faults.Has(faults.Pause) {
 		return nil // the bench itself may have stalled them
 	}
-	for _, id := range b.Test.Nodes.Names {
+	for _, id := range b.spec.Nodes.Names {
 		if seen := b.cluster.Stalled(id); seen != "" {
 			all = append(all, fmt.Sprintf("Node %s at the end of the test: %s", id, seen))
 		}
@@ -30,8 +30,8 @@ func (b *bench) findStalls() (all []string) {
 
 // withStalls adds the stalled nodes to an error that ends the test.
 func (b *bench) withStalls(err error) error {
-	b.Stalls = b.findStalls()
-	for _, stall := range b.Stalls {
+	b.evidence.Stalls = b.findStalls()
+	for _, stall := range b.evidence.Stalls {
 		err = fmt.Errorf("%w\n%s", err, stall)
 	}
 	return err

@@ -13,19 +13,21 @@ import (
 	"maelraft/internal/bench/judge"
 	"maelraft/internal/bench/options"
 	"maelraft/internal/bench/raft/course"
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/result"
 	"maelraft/internal/bench/store"
+	"maelraft/internal/bench/summary"
+	"maelraft/internal/bench/terminal"
 )
 
 // This file has the answers that end a challenge, the course, and a series of either.
 
 // answer returns the answer for a challenge. Its verdict is that of the exit code, which may be
 // worse than that of any of its tests.
-func (s score) answer() report.Answer {
+func (s score) answer() summary.Answer {
 	if s.err != nil {
 		a := s.aborted.AnswerWithoutVerdict()
 		if s.aborted.Store == "" {
-			a = report.Answer{Finding: report.Finding{Text: s.err.Error()}}
+			a = summary.Answer{Finding: result.Finding{Text: s.err.Error()}}
 		}
 		return a
 	}
@@ -43,9 +45,9 @@ func (s score) answer() report.Answer {
 	case r.Verdict != checker.Valid:
 	case !accepted(r):
 		a.Scope, a.Notes = "by Maelstrom's rules, which a challenge must meet too", nil
-		a.Finding = report.Finding{Text: whyOfficially(r)}
+		a.Finding = result.Finding{Text: whyOfficially(r)}
 	case len(missed) > 0:
-		a.Finding, a.Notes, missed = report.Finding{Text: missed[0]}, nil, missed[1:]
+		a.Finding, a.Notes, missed = result.Finding{Text: missed[0]}, nil, missed[1:]
 		if s.advice != "" { // it follows all missed targets, because it may not be about the first
 			missed = append(missed, s.advice)
 		}
@@ -90,31 +92,31 @@ func (s score) missedTargets() (missed []string) {
 const maxStageHints = 2
 
 // firstMissed returns the first missed check of a failed stage, with its first hints as advice.
-func firstMissed(checks course.Checks, hints []string) report.Finding {
+func firstMissed(checks course.Checks, hints []string) result.Finding {
 	c := checks[slices.IndexFunc(checks, func(c course.Check) bool { return !c.Passed })]
-	return report.Finding{
+	return result.Finding{
 		Name: c.Name, Text: c.Found,
 		Advice: strings.Join(hints[:min(len(hints), maxStageHints)], "\n"),
 	}
 }
 
 // stageAnswer returns the answer for a stage of the course: its first failed check, and its hints.
-func (x challengeRunner) stageAnswer(g Stage, results []store.Result) report.Answer {
-	a := report.Answer{Verdict: g.verdict}
-	var ofTest report.Finding
+func (x challengeRunner) stageAnswer(g Stage, results []store.Result) summary.Answer {
+	a := summary.Answer{Verdict: g.verdict}
+	var ofTest result.Finding
 	for _, r := range results {
 		if r.Store != "" {
-			a.Report = filepath.Join(r.Store, report.PageFile)
+			a.Report = filepath.Join(r.Store, result.PageFile)
 			a.Repeat = x.opts.Added.Program.Pasteable(r.Command)
-			ofTest, a.Notes = r.FirstFinding(), nil
+			ofTest, a.Notes = summary.FirstFinding(r.Result), nil
 			if r.Verdict != checker.Valid {
-				a.Notes = r.Unserved.TimeoutNotes()
+				a.Notes = summary.TimeoutNotes(r.Unserved)
 			}
 		}
 	}
 	i := slices.IndexFunc(g.Checks, func(c course.Check) bool { return !c.Passed })
 	if i < 0 {
-		a.Notes = remarksOf(results).Remarks()
+		a.Notes = summary.Remarks(remarksOf(results))
 		return a
 	}
 	a.Finding = firstMissed(g.Checks, g.Hints)
@@ -135,14 +137,14 @@ func (x challengeRunner) conclude(
 	stdout io.Writer, name string, stages Grades, count string, caveats ...string,
 ) error {
 	verdict := stages.Verdict()
-	a := report.Answer{
+	a := summary.Answer{
 		Notes:  append(notesOf(stages), caveats...),
 		Report: stages[len(stages)-1].Answer.Report, Repeat: x.command(name),
 	}
 	if verdict != checker.Valid {
 		differs := func(g Stage) bool { return g.verdict != verdict }
 		g := judge.Worst(slices.DeleteFunc(slices.Clone(stages), differs),
-			func(g Stage) report.Finding { return g.Answer.Finding })
+			func(g Stage) result.Finding { return g.Answer.Finding })
 		a = g.Answer
 		a.Scope = strings.TrimSpace("in --challenge " + g.Name + " " + a.Scope)
 	}
@@ -151,7 +153,7 @@ func (x challengeRunner) conclude(
 	if x.opts.Quiet {
 		return printable.Print(stdout, strings.ReplaceAll(count, "\n", " ")+"\n")
 	}
-	report.NewPrinter(stdout, false).Answer(a)
+	terminal.NewPrinter(stdout, false).Answer(a)
 	return nil
 }
 
@@ -170,10 +172,10 @@ func notesOf(stages []Stage) (notes []string) {
 
 // stop ends the output of a series that the user has interrupted, and returns the cause. page is
 // the report of the test that was running.
-func (x challengeRunner) stop(ctx context.Context, out *report.Printer, name, page string) error {
+func (x challengeRunner) stop(ctx context.Context, out *terminal.Printer, name, page string) error {
 	x.opts.Added.Fail(context.Cause(ctx))
-	out.Answer(report.Answer{
-		Finding: report.Finding{Text: context.Cause(ctx).Error()},
+	out.Answer(summary.Answer{
+		Finding: result.Finding{Text: context.Cause(ctx).Error()},
 		Report:  page, Repeat: x.command(name),
 	})
 	return context.Cause(ctx)
@@ -187,7 +189,7 @@ func (x challengeRunner) command(name string) string {
 }
 
 // addRemarks adds to sum what the remarks on a valid test count, for a series of tests.
-func addRemarks(sum *report.Result, r store.Result) {
+func addRemarks(sum *result.Result, r store.Result) {
 	sum.Faults.Add(r.Faults)
 	sum.Unserved.Add(r.Unserved)
 	sum.NullLists += r.NullLists
@@ -201,7 +203,7 @@ func addRemarks(sum *report.Result, r store.Result) {
 }
 
 // remarksOf returns a result that has only the sums of addRemarks.
-func remarksOf(results []store.Result) (sum report.Result) {
+func remarksOf(results []store.Result) (sum result.Result) {
 	for _, r := range results {
 		addRemarks(&sum, r)
 	}

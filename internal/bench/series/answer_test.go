@@ -12,9 +12,11 @@ import (
 	"maelraft/internal/bench/judge"
 	"maelraft/internal/bench/options"
 	"maelraft/internal/bench/raft/course"
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/result"
 	"maelraft/internal/bench/series/exit"
 	"maelraft/internal/bench/store"
+	"maelraft/internal/bench/summary"
+	"maelraft/internal/bench/terminal"
 	"maelraft/internal/bench/workload/linkv"
 )
 
@@ -34,17 +36,17 @@ func TestMissedTargetIsTheFinding(t *testing.T) {
 			return r, nil
 		},
 	}
-	terminal := &struct {
+	screen := &struct {
 		strings.Builder
 		printable.Screen
 	}{Screen: printable.Screen{Columns: 80, Rows: 24}}
-	code, err := x.runChallenges(t.Context(), "3d", terminal)
+	code, err := x.runChallenges(t.Context(), "3d", screen)
 	const want = "\nResult: INVALID\n  Missed: messages per operation: 46.4; the target is " +
 		"below 30\n"
-	if text := terminal.String(); err != nil || code != exit.Invalid ||
+	if text := screen.String(); err != nil || code != exit.Invalid ||
 		!strings.Contains(text, want) ||
 		!strings.HasSuffix(text,
-			"\nRepeat: maelraft test --challenge 3d\n"+report.LineInvalid+"\n") {
+			"\nRepeat: maelraft test --challenge 3d\n"+terminal.LineInvalid+"\n") {
 		t.Errorf("%d, %v\n%s", code, err, text)
 	}
 }
@@ -76,9 +78,9 @@ func TestSeriesCountsUnservedRequests(t *testing.T) {
 	}
 
 	failed := passed
-	failed.Conclude(report.CausesOf([]string{"a reason"}, checker.Invalid, checker.Invalid))
+	failed.Conclude(result.CausesOf([]string{"a reason"}, checker.Invalid, checker.Invalid))
 	g = Stage{verdict: checker.Invalid, Checks: course.Checks{{}}}
-	for _, a := range []report.Answer{
+	for _, a := range []summary.Answer{
 		scoreOf(challenge{}, failed, failed).answer(),
 		x.stageAnswer(g, []store.Result{failed, failed}),
 	} {

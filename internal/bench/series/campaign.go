@@ -21,10 +21,12 @@ import (
 	"maelraft/internal/bench/judge"
 	"maelraft/internal/bench/options"
 	"maelraft/internal/bench/options/shell"
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/result"
 	"maelraft/internal/bench/series/campaign"
 	"maelraft/internal/bench/series/exit"
 	"maelraft/internal/bench/store"
+	"maelraft/internal/bench/summary"
+	"maelraft/internal/bench/terminal"
 )
 
 // maxParallel bounds --parallel.
@@ -81,9 +83,9 @@ func (j Job) runCampaign(ctx context.Context, text io.Writer) (Grades, error) {
 		return nil, &options.Error{Option: "--seeds " + j.Seeds, Why: err.Error()}
 	}
 	x := &campaignRunner{opts: j.Request, run: j.Runner, tests: map[uint64]TestGrade{}}
-	x.answers, x.opts.Added.Failed = map[uint64]report.Answer{}, nil
+	x.answers, x.opts.Added.Failed = map[uint64]summary.Answer{}, nil
 	x.opts.Added.BusyAdvice, x.opts.Quiet = campaignBusyAdvice(j.Parallel), false
-	out := report.NewPrinter(text, j.Quiet)
+	out := terminal.NewPrinter(text, j.Quiet)
 	if j.Quiet {
 		text = io.Discard
 	}
@@ -134,23 +136,23 @@ type campaignRunner struct {
 	run  Runner
 
 	mu      sync.Mutex
-	tests   map[uint64]TestGrade     // by seed
-	answers map[uint64]report.Answer // likewise
-	remarks report.Result            // the sums of addRemarks
+	tests   map[uint64]TestGrade      // by seed
+	answers map[uint64]summary.Answer // likewise
+	remarks result.Result             // the sums of addRemarks
 }
 
 // answer returns the answer of the first test with the worst finding, with the counts, and points
 // store/latest to that test. If all tests are valid, it has the last test's report and the
 // campaign's command.
-func (x *campaignRunner) answer(s campaign.Summary, command string) report.Answer {
-	a := report.Answer{Verdict: s.Verdict(), Repeat: command}
+func (x *campaignRunner) answer(s campaign.Summary, command string) summary.Answer {
+	a := summary.Answer{Verdict: s.Verdict(), Repeat: command}
 	if o, found := s.Decisive(); found {
 		a = x.worstAnswer(s, o)
 		store.LinkFailure(x.opts.Store, a)
 	} else if n := len(s.Outcomes); n > 0 {
 		a.Report, a.Notes = s.Outcomes[n-1].Report, firstLeniency(s.Outcomes)
-		a.Notes = append(x.remarks.Remarks(), a.Notes...)
-		a.Unchecked = x.remarks.Unchecked()
+		a.Notes = append(summary.Remarks(x.remarks), a.Notes...)
+		a.Unchecked = summary.NotChecked(x.remarks)
 	}
 	a.Notes = append(a.Notes, s.Counts()...)
 	return a
@@ -158,14 +160,14 @@ func (x *campaignRunner) answer(s campaign.Summary, command string) report.Answe
 
 // worstAnswer returns the answer of the decisive test, unless another has a crash, or is invalid
 // with a worse finding. The verdict remains that of the exit code.
-func (x *campaignRunner) worstAnswer(s campaign.Summary, decisive campaign.Outcome) report.Answer {
+func (x *campaignRunner) worstAnswer(s campaign.Summary, decisive campaign.Outcome) summary.Answer {
 	seeds := []uint64{decisive.Seed}
 	for _, o := range s.Outcomes {
 		if o.Crashed || o.Verdict == checker.Invalid {
 			seeds = append(seeds, o.Seed)
 		}
 	}
-	seed := judge.Worst(seeds, func(seed uint64) report.Finding { return x.answers[seed].Finding })
+	seed := judge.Worst(seeds, func(seed uint64) result.Finding { return x.answers[seed].Finding })
 	a := x.answers[seed]
 	a.Scope = strings.TrimSpace(fmt.Sprintf("with seed %d %s", seed, a.Scope))
 	if verdict := x.answers[decisive.Seed].Verdict; verdict != a.Verdict {
@@ -195,7 +197,7 @@ func (x *campaignRunner) test(ctx context.Context, seed uint64) (campaign.Outcom
 	}
 	dir := store.Dir{Path: r.Store}
 	dir.Write(outputFile, output.Bytes())
-	dir.Warn(report.NewPrinter(os.Stderr, false))
+	dir.Warn(terminal.NewPrinter(os.Stderr, false))
 	r.StoreErrors = append(r.StoreErrors, dir.Errors()...)
 	r.Command = x.opts.Added.Program.Pasteable(r.Command)
 	answer := r.Answer()
@@ -208,7 +210,7 @@ func (x *campaignRunner) test(ctx context.Context, seed uint64) (campaign.Outcom
 	o := campaign.Outcome{
 		Seed: seed, Verdict: cmp.Or(r.Verdict, checker.Unknown), Aborted: err != nil,
 		Busy: r.Busy != "", Finding: f.Summary(), Reasons: r.Reasons,
-		Command: r.Command, Report: filepath.Join(r.Store, report.PageFile),
+		Command: r.Command, Report: filepath.Join(r.Store, result.PageFile),
 		Violations: r.ViolationCount, Figures: r.Figures, Leniency: judge.LeniencyNote(r.Causes),
 		Crashed: errors.As(err, new(*process.CrashError)),
 	}
@@ -229,7 +231,7 @@ func (x *campaignRunner) test(ctx context.Context, seed uint64) (campaign.Outcom
 func (x *campaignRunner) grade(s campaign.Summary) Stage {
 	g := newStageGrade(x.opts.Workload, s.Verdict(), plainChecks(s.Verdict()), nil, nil)
 	g.campaign = &s
-	g.Unchecked = x.remarks.Unchecked()
+	g.Unchecked = summary.NotChecked(x.remarks)
 	for _, o := range s.Outcomes {
 		g.Tests = append(g.Tests, x.tests[o.Seed])
 	}

@@ -17,11 +17,13 @@ import (
 	"maelraft/internal/bench/cluster/process"
 	"maelraft/internal/bench/options"
 	"maelraft/internal/bench/options/shell"
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/result"
+	"maelraft/internal/bench/result/resultfile"
+	"maelraft/internal/bench/result/subject"
 	"maelraft/internal/bench/series/exit"
 	"maelraft/internal/bench/store"
-	"maelraft/internal/bench/store/resultfile"
-	"maelraft/internal/bench/subject"
+	"maelraft/internal/bench/summary"
+	"maelraft/internal/bench/terminal"
 )
 
 // A challenge uses the course's options, except for flags that the user gave.
@@ -162,9 +164,9 @@ func TestTargets(t *testing.T) {
 // checkOneVerdict requires that the scorecard, the answer and the closing line fit the exit code.
 func checkOneVerdict(t *testing.T, text string, code int) {
 	t.Helper()
-	result, closing := "\nResult: INVALID", report.LineInvalid
+	result, closing := "\nResult: INVALID", terminal.LineInvalid
 	if code == exit.Valid {
-		result, closing = "\nResult: VALID", report.LineValid
+		result, closing = "\nResult: VALID", terminal.LineValid
 	}
 	if strings.Count(text, "\nResult: ") != 1 || !strings.Contains(text, result) ||
 		!strings.HasSuffix(text, closing+"\n") ||
@@ -192,7 +194,7 @@ func TestOfficialReasons(t *testing.T) {
 func TestCardHasTheVerdictThatCounts(t *testing.T) {
 	t.Parallel()
 	var r store.Result
-	r.Conclude(report.CausesOf([]string{"a wrong type"}, checker.Unknown, checker.Invalid))
+	r.Conclude(result.CausesOf([]string{"a wrong type"}, checker.Unknown, checker.Invalid))
 	for _, brief := range []bool{false, true} {
 		s := score{results: []store.Result{r, r}, names: []string{"verdict", forDirtyWrites}}
 		card := s.card(brief)
@@ -249,7 +251,7 @@ func TestQuietChallenges(t *testing.T) {
 		func(_ context.Context, _ options.Request, stdout io.Writer) (store.Result, error) {
 			r := store.Result{}
 			r.Official, r.Strict, r.Verdict = checker.Valid, checker.Valid, checker.Valid
-			_, err := io.WriteString(stdout, report.LineValid)
+			_, err := io.WriteString(stdout, terminal.LineValid)
 			return r, err
 		},
 	}
@@ -288,7 +290,7 @@ func TestChallengeBaselineComesFromStore(t *testing.T) {
 			r.Official, r.Strict, r.Verdict = checker.Valid, checker.Valid, checker.Valid
 			r.Figures.Operations.Total, r.Figures.ServersPerInvocation, r.Figures.OKShare = 1, needed, 1
 			if needed == 6 { // a leniency does not keep a test from being the baseline
-				r.Conclude(report.Causes{{
+				r.Conclude(result.Causes{{
 					Subject:  subject.Of(subject.Leniency, "held-message"),
 					Official: checker.Unknown, Strict: checker.Valid,
 				}})
@@ -361,18 +363,18 @@ func TestSummaryListsMissedTargets(t *testing.T) {
 // The page of a valid test does not say "Valid" if the terminal says that its challenge has failed.
 func TestPageShowsMissedTarget(t *testing.T) {
 	t.Parallel()
-	var page report.Story
+	var page result.Story
 	x := challengeRunner{opts: plain()}
 	x.run = func(_ context.Context, o options.Request, _ io.Writer) (r store.Result, _ error) {
 		r.Conclude(nil)
 		r.Figures.Operations.Total, r.Figures.OKShare = 10, 0.5
-		page = o.Added.Narrate(report.Story{Result: r.Result})
+		page = o.Added.Narrate(result.Story{Result: r.Result})
 		return r, nil
 	}
 	chosen, _ := findChallenges("2")
 	answer := x.try(t.Context(), chosen[0], io.Discard).answer()
 	if page.Result.Verdict != checker.Invalid || answer.Verdict != checker.Invalid ||
-		page.Result.FirstFinding().Text != answer.Finding.Text {
+		summary.FirstFinding(page.Result).Text != answer.Finding.Text {
 		t.Errorf("the page has %s, %q; the answer is %+v",
 			page.Result.Verdict, page.Result.Reasons, answer)
 	}
@@ -383,7 +385,7 @@ func TestAnswerOfAChallengeIsItsWorstTest(t *testing.T) {
 	var s score
 	for _, strict := range []checker.Verdict{checker.Unknown, checker.Invalid, checker.Valid} {
 		var r store.Result
-		r.Conclude(report.CausesOf([]string{"a reason"}, checker.Valid, strict))
+		r.Conclude(result.CausesOf([]string{"a reason"}, checker.Valid, strict))
 		s.results = append(s.results, r)
 	}
 	if got := s.decisive().Verdict; got != checker.Invalid {

@@ -14,12 +14,12 @@ import (
 	"maelraft/internal/bench/cluster/process"
 	"maelraft/internal/bench/faults"
 	"maelraft/internal/bench/faults/disk"
-	"maelraft/internal/bench/figures"
 	"maelraft/internal/bench/options"
 	"maelraft/internal/bench/raft/course"
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/result"
+	"maelraft/internal/bench/result/resultfile"
 	"maelraft/internal/bench/store"
-	"maelraft/internal/bench/store/resultfile"
+	"maelraft/internal/bench/terminal"
 	"maelraft/internal/bench/virtual"
 )
 
@@ -100,7 +100,7 @@ func (g *Stage) noteUncut(s course.Stage) {
 	}
 	text := fmt.Sprintf("Not checked: that the nodes sync their files before they send a "+
 		"message, because %s is not available: %v.", faults.PowerCut, canCutPower())
-	g.Unchecked = append(g.Unchecked, figures.Unchecked{Name: faults.PowerCut, Text: text})
+	g.Unchecked = append(g.Unchecked, result.Unchecked{Name: faults.PowerCut, Text: text})
 	g.Answer.Notes = append(g.Answer.Notes, text)
 }
 
@@ -112,7 +112,7 @@ func (x challengeRunner) stageTests(s course.Stage) []options.Request {
 		all[i].Added = x.opts.OfChallenge(s.Name, x.given, defaults[i].Flags)
 		all[i].Added.Purpose, all[i].Added.Postponed = []string{line}, s.Postponed()
 		all[i].Added.CutsPower = cutsPower(s) && s.Tests()[i] == course.Scenarios
-		all[i].Added.Narrate = func(page report.Story) report.Story {
+		all[i].Added.Narrate = func(page result.Story) result.Story {
 			return showGrade(s, s.Tests()[i], page)
 		}
 	}
@@ -146,7 +146,7 @@ func (x challengeRunner) runCourse(
 	if err := x.validateCourse(stages); err != nil {
 		return nil, err
 	}
-	out := report.NewPrinter(stdout, x.opts.Quiet)
+	out := terminal.NewPrinter(stdout, x.opts.Quiet)
 	name, brief := stages[0].Name, out.Brief() && len(stages) > 1
 	if len(stages) > 1 {
 		name = course.Name
@@ -189,7 +189,7 @@ func (x challengeRunner) runCourse(
 }
 
 // storeMissed records the missed checks of a stage in its last test, if that alone would pass.
-func (g Stage) storeMissed(out *report.Printer) {
+func (g Stage) storeMissed(out *terminal.Printer) {
 	n := len(g.Tests)
 	if g.Passed || n == 0 || g.Tests[n-1].failed() {
 		return
@@ -201,7 +201,7 @@ func (g Stage) storeMissed(out *report.Printer) {
 
 // printStage prints the card of a stage. A brief one has no card if it is passed or has not run, so
 // that a whole course that is passed fits one screen.
-func printStage(out *report.Printer, title string, g Stage, brief bool) {
+func printStage(out *terminal.Printer, title string, g Stage, brief bool) {
 	switch {
 	case brief && g.Passed:
 		out.Say("%s: passed", title)
@@ -217,7 +217,7 @@ func printStage(out *report.Printer, title string, g Stage, brief bool) {
 // runStage runs the tests of a stage until one fails, and grades them. It prints only their long
 // waits, because the verdict of a test is not the grade: a valid test may lack evidence.
 func (x challengeRunner) runStage(
-	ctx context.Context, s course.Stage, out *report.Printer,
+	ctx context.Context, s course.Stage, out *terminal.Printer,
 ) (checks course.Checks, results []store.Result, err error) {
 	for i, o := range x.stageTests(s) {
 		o.Added.Answers = o.Quiet // or else stderr would list the rules of later stages
@@ -266,7 +266,7 @@ func stageVerdict(checks course.Checks, results []store.Result) checker.Verdict 
 
 // addHints adds the hints for a stage of the course. It follows the search, which can replace them.
 func (g *Stage) addHints(s course.Stage, results []store.Result) {
-	var tests []report.Result
+	var tests []result.Result
 	for _, r := range results {
 		tests = append(tests, r.Result)
 	}

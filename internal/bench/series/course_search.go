@@ -8,13 +8,12 @@ import (
 	"strings"
 
 	"maelraft/internal/bench/checker"
-	"maelraft/internal/bench/figures"
 	"maelraft/internal/bench/options"
 	"maelraft/internal/bench/options/shell"
 	"maelraft/internal/bench/raft/course"
 	"maelraft/internal/bench/raft/raftcheck"
 	"maelraft/internal/bench/raft/raftmsg"
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/result"
 	"maelraft/internal/bench/store"
 	"maelraft/internal/bench/virtual"
 	"maelraft/internal/bench/virtual/replay"
@@ -52,7 +51,7 @@ type courseSearch struct {
 type searchFinding struct {
 	result store.Result
 	// answer is the finding for the last screen.
-	answer report.Finding
+	answer result.Finding
 }
 
 // searchConfig returns the search of a stage, which has the options o.
@@ -104,7 +103,7 @@ func (c *courseSearch) check(
 	case found == nil && o.MaelstromQuirks && s.Clients:
 		grade.Note = noteQuirks
 		grade.Unchecked = append(grade.Unchecked,
-			figures.Unchecked{Name: "search", Text: "Not checked: " + noteQuirks + "."})
+			result.Unchecked{Name: "search", Text: "Not checked: " + noteQuirks + "."})
 	}
 	return found
 }
@@ -135,7 +134,7 @@ func (c *courseSearch) decline(s course.Stage, grade *Stage) {
 		note = noteOff
 	}
 	c.missed = append(c.missed, s)
-	unchecked := figures.Unchecked{Name: "search", Text: fmt.Sprintf(noteUnchecked, s.Searched)}
+	unchecked := result.Unchecked{Name: "search", Text: fmt.Sprintf(noteUnchecked, s.Searched)}
 	grade.Note = note + "\n" + unchecked.Text
 	grade.Unchecked = append(grade.Unchecked, unchecked)
 }
@@ -263,8 +262,8 @@ func gradeFinding(
 
 // storyAnswer returns the answer for a story. A small screen may cut its steps, but not its outcome
 // or the advice.
-func storyAnswer(steps, outcome []string, advice string) report.Finding {
-	return report.Finding{
+func storyAnswer(steps, outcome []string, advice string) result.Finding {
+	return result.Finding{
 		Name: string(course.Search), Text: steps[0], Evidence: steps[1:],
 		Advice: strings.Join(append(outcome, advice), "\n"),
 	}

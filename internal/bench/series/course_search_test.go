@@ -9,12 +9,12 @@ import (
 	"testing"
 
 	"maelraft/internal/bench/checker"
-	"maelraft/internal/bench/figures"
 	"maelraft/internal/bench/options"
 	"maelraft/internal/bench/raft/course"
 	"maelraft/internal/bench/raft/raftcheck"
 	"maelraft/internal/bench/series/exit"
 	"maelraft/internal/bench/store"
+	"maelraft/internal/bench/summary"
 	"maelraft/internal/bench/virtual/search"
 )
 
@@ -87,7 +87,7 @@ func TestNodesThatOptInMustPassTheSearch(t *testing.T) {
 			if c.status == searchFailed && g.Tests[0].Verdict != checker.Invalid {
 				t.Errorf("the stored run is %s", g.Tests[0].Verdict)
 			}
-			texts := figures.Texts(Grades{g}.unchecked())
+			texts := summary.Texts(Grades{g}.unchecked())
 			if strings.Contains(strings.Join(texts, " "), s.Searched) != isExcused {
 				t.Errorf("--quiet is wrong about what was not checked: %q", texts)
 			}

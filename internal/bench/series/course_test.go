@@ -16,7 +16,7 @@ import (
 	"maelraft/internal/bench/options"
 	"maelraft/internal/bench/raft/course"
 	"maelraft/internal/bench/raft/raftcheck"
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/result"
 	"maelraft/internal/bench/store"
 	"maelraft/internal/short"
 	"maelraft/scripts/python"
@@ -103,10 +103,10 @@ func checkFaultsOfStages(t *testing.T, ofPersistence string) {
 }
 
 func TestCardOfAbortedStageHasRaftFindings(t *testing.T) {
-	found := report.RaftFinding{Rule: "log-matching", Section: "§5.3", Text: "why"}
+	found := result.RaftFinding{Rule: "log-matching", Section: "§5.3", Text: "why"}
 	run := func(context.Context, options.Request, io.Writer) (store.Result, error) {
-		raft := &report.Raft{Messages: 1, Findings: []report.RaftFinding{found, found}}
-		return store.Result{Result: report.Result{Raft: raft}}, errors.New("crash")
+		raft := &result.Raft{Messages: 1, Findings: []result.RaftFinding{found, found}}
+		return store.Result{Result: result.Result{Raft: raft}}, errors.New("crash")
 	}
 	x := challengeRunner{plain(), nil, run}
 	out := &bytes.Buffer{}
@@ -199,7 +199,7 @@ func TestStagesNameKnownRules(t *testing.T) {
 	}
 	for _, s := range course.Stages {
 		for _, name := range s.Rules {
-			hasName := func(r report.RaftRule) bool { return r.Name == name }
+			hasName := func(r result.RaftRule) bool { return r.Name == name }
 			if !slices.ContainsFunc(known.Rules, hasName) {
 				t.Errorf("%s has the unknown rule %s", s.Name, name)
 			}
@@ -230,7 +230,7 @@ func TestStoppedCoursePrintsItsReport(t *testing.T) {
 		return r, ctx.Err()
 	}
 	stages, err := challengeRunner{plain(), nil, run}.grade(ctx, course.Name, out)
-	hasPath := strings.Contains(out.String(), filepath.Join(dir, report.PageFile))
+	hasPath := strings.Contains(out.String(), filepath.Join(dir, result.PageFile))
 	if !errors.Is(err, context.Canceled) || len(stages) > 0 || !hasPath {
 		t.Errorf("%d grades, %v:\n%s", len(stages), err, out)
 	}

@@ -12,12 +12,13 @@ import (
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/figures"
 	"maelraft/internal/bench/raft/course"
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/result"
+	"maelraft/internal/bench/result/resultfile"
+	"maelraft/internal/bench/result/subject"
 	"maelraft/internal/bench/series/campaign"
 	"maelraft/internal/bench/series/exit"
 	"maelraft/internal/bench/store"
-	"maelraft/internal/bench/store/resultfile"
-	"maelraft/internal/bench/subject"
+	"maelraft/internal/bench/summary"
 )
 
 // Grades has the grade of each stage that a job has started.
@@ -45,11 +46,11 @@ type Stage struct {
 	Tests  []TestGrade   `json:"tests"`
 	Note   string        `json:"note,omitempty"`
 	// Unchecked is what the tests together, and the search, do not cover.
-	Unchecked []figures.Unchecked `json:"not_checked"`
+	Unchecked []result.Unchecked `json:"not_checked"`
 	// Search is set for every stage of the Raft course, and for nothing else.
 	Search searchGrade `json:"search,omitzero"`
 	// Answer is the last screen of a challenge, a stage of the course or a campaign.
-	Answer report.Answer `json:"-"`
+	Answer summary.Answer `json:"-"`
 
 	verdict  checker.Verdict   // determines the exit code
 	campaign *campaign.Summary // nil without --seeds
@@ -89,9 +90,9 @@ type TestGrade struct {
 	Results  string          `json:"results"`
 	Store    string          `json:"store"`
 
-	Unchecked   []figures.Unchecked `json:"not_checked"`
-	StoreErrors []string            `json:"store_errors,omitempty"`
-	Unserved    figures.Unserved    `json:"unserved,omitzero"`
+	Unchecked   []result.Unchecked `json:"not_checked"`
+	StoreErrors []string           `json:"store_errors,omitempty"`
+	Unserved    figures.Unserved   `json:"unserved,omitzero"`
 
 	name string // of a test of the Raft course
 }
@@ -118,7 +119,7 @@ func newStageGrade(
 	g := Stage{
 		Name: name, Passed: checks.Passed(), verdict: verdict,
 		Checks: append(course.Checks{}, checks...), Hints: []string{}, Tests: []TestGrade{},
-		Unchecked: remarksOf(results).Unchecked(),
+		Unchecked: summary.NotChecked(remarksOf(results)),
 	}
 	if err != nil {
 		g.Error = err.Error()
@@ -155,10 +156,10 @@ func gradeTest(r store.Result) TestGrade {
 	}
 	t := TestGrade{
 		Verdict: r.Verdict, Seed: r.Seed, Reasons: append([]string{}, r.Reasons...),
-		Findings: []findingGrade{}, Command: r.Command, Unchecked: r.Unchecked(),
+		Findings: []findingGrade{}, Command: r.Command, Unchecked: summary.NotChecked(r.Result),
 		Official: r.Official, Strict: r.Strict, Busy: r.Busy,
 		Store: dir, StoreErrors: r.StoreErrors, Unserved: r.Unserved,
-		Report: filepath.Join(dir, report.PageFile), Results: filepath.Join(dir, resultfile.Name),
+		Report: filepath.Join(dir, result.PageFile), Results: filepath.Join(dir, resultfile.Name),
 	}
 	add := func(about subject.Subject, g findingGrade) {
 		g.Kind, g.subject = string(about.Kind), about
@@ -173,7 +174,7 @@ func gradeTest(r store.Result) TestGrade {
 			Warning: f.Warning,
 		})
 	}
-	for _, a := range report.Counted(r.Checked, r.Quirks).Anomalies {
+	for _, a := range result.Counted(r.Checked, r.Quirks).Anomalies {
 		text := cmp.Or(a.Meaning, strings.Join(a.Story, "; "))
 		add(subject.Of(subject.History, a.Name),
 			findingGrade{Name: a.Name, Text: text, Proof: a.Story})
@@ -209,7 +210,7 @@ func (stages Grades) WriteFailedSeeds(w io.Writer) {
 
 // unchecked returns what the passed stages do not cover. Each entry names its stage, if there are
 // several.
-func (stages Grades) unchecked() (all []figures.Unchecked) {
+func (stages Grades) unchecked() (all []result.Unchecked) {
 	for _, s := range stages {
 		if s.failed() {
 			continue

@@ -10,9 +10,9 @@ import (
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/options"
 	"maelraft/internal/bench/raft/course"
-	"maelraft/internal/bench/report"
 	"maelraft/internal/bench/run"
 	"maelraft/internal/bench/store"
+	"maelraft/internal/bench/terminal"
 )
 
 // Job is what one call of maelraft test asks for.
@@ -141,7 +141,7 @@ func plain() options.Request { return options.Request{Flags: options.Default()} 
 func (j Job) nameWorkload(text io.Writer) {
 	isUnnamed := slices.Contains(j.Given, "--bin") && !slices.Contains(j.Given, "--workload")
 	if isUnnamed && !j.Quiet && j.Scenario == "" {
-		report.NewPrinter(text, false).Say(
+		terminal.NewPrinter(text, false).Say(
 			"No -w given: testing %s. maelraft help lists the other workloads.", j.Workload)
 	}
 }

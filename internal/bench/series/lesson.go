@@ -11,7 +11,8 @@ import (
 	"maelraft/internal/bench/options"
 	"maelraft/internal/bench/raft/course"
 	"maelraft/internal/bench/raft/scenario"
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/result"
+	"maelraft/internal/bench/terminal"
 )
 
 // The settings of a lesson.
@@ -40,7 +41,7 @@ func lessonOptions(l course.Lesson) options.Request {
 		o.Rate = 0 // client requests would only distract
 	}
 	o.Added.IsLesson = true
-	o.Added.Narrate = func(s report.Story) report.Story { return narrate(l, s) }
+	o.Added.Narrate = func(s result.Story) result.Story { return narrate(l, s) }
 	return o
 }
 
@@ -49,7 +50,7 @@ func lessonOptions(l course.Lesson) options.Request {
 func (run Runner) Teach(
 	ctx context.Context, l course.Lesson, root string, seed uint64, progress io.Writer,
 ) (page string, err error) {
-	o, out := lessonOptions(l), report.NewPrinter(progress, false)
+	o, out := lessonOptions(l), terminal.NewPrinter(progress, false)
 	o.Store, o.Seed = root, seed
 	if o.Bin, err = os.Executable(); err != nil {
 		return "", err
@@ -63,7 +64,7 @@ func (run Runner) Teach(
 		if err != nil {
 			return "", err
 		}
-		page := filepath.Join(r.Store, report.PageFile)
+		page := filepath.Join(r.Store, result.PageFile)
 		if r.Verdict == checker.Invalid {
 			return "", fmt.Errorf("the lesson's test is invalid: %s. Report: %s", why(r), page)
 		}
@@ -80,7 +81,7 @@ func (run Runner) Teach(
 }
 
 // narrate turns the page of a lesson's test into the lesson, if all that it describes has happened.
-func narrate(l course.Lesson, s report.Story) report.Story {
+func narrate(l course.Lesson, s result.Story) result.Story {
 	if s.Result.Verdict == checker.Invalid {
 		return s
 	}

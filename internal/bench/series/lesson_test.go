@@ -10,7 +10,7 @@ import (
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/options"
 	"maelraft/internal/bench/raft/course"
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/result"
 	"maelraft/internal/bench/store"
 )
 
@@ -25,7 +25,7 @@ func TestLessonOptionsAreValid(t *testing.T) {
 func TestLessonIsRepeatedUntilReached(t *testing.T) {
 	lesson := course.Lesson{Title: "Title", Scenario: "election", Notes: []course.Note{{}}}
 	dir := t.TempDir()
-	if err := os.WriteFile(filepath.Join(dir, report.PageFile), nil, 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(dir, result.PageFile), nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
 	for _, needed := range []int{1, lessonTests, lessonTests + 1} {
@@ -34,8 +34,8 @@ func TestLessonIsRepeatedUntilReached(t *testing.T) {
 			tests++
 			reached := tests == needed
 			r.Verdict, r.Store = checker.Valid, dir
-			r.Scenarios = []report.Scenario{{Name: "election", Reached: reached, Steps: make([]report.ScenarioStep, 1)}}
-			story := o.Added.Narrate(report.Story{Result: r.Result})
+			r.Scenarios = []result.Scenario{{Name: "election", Reached: reached, Steps: make([]result.ScenarioStep, 1)}}
+			story := o.Added.Narrate(result.Story{Result: r.Result})
 			if (story.Lesson != "") != reached || (story.Captions != nil) != reached {
 				t.Errorf("reached is %v, but the page has %q and %v", reached, story.Lesson, story.Captions)
 			}

@@ -17,9 +17,11 @@ import (
 	"maelraft/internal/bench/judge"
 	"maelraft/internal/bench/options"
 	"maelraft/internal/bench/raft/course"
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/result"
+	"maelraft/internal/bench/result/resultfile"
 	"maelraft/internal/bench/store"
-	"maelraft/internal/bench/store/resultfile"
+	"maelraft/internal/bench/summary"
+	"maelraft/internal/bench/terminal"
 )
 
 // challengeRunner runs challenges against a program.
@@ -60,7 +62,7 @@ func (x challengeRunner) one(ctx context.Context, c challenge, stdout io.Writer)
 	if x.opts.Quiet {
 		tell = io.Discard
 	}
-	s, out := x.try(ctx, c, tell), report.NewPrinter(tell, false)
+	s, out := x.try(ctx, c, tell), terminal.NewPrinter(tell, false)
 	store.LinkFailure(x.opts.Store, s.answer())
 	switch {
 	case s.err != nil && s.aborted.Store != "":
@@ -68,7 +70,7 @@ func (x challengeRunner) one(ctx context.Context, c challenge, stdout io.Writer)
 		out.Answer(s.answer())
 	case s.err != nil:
 	case x.opts.Quiet:
-		report.NewPrinter(stdout, true).Unchecked(Grades{s.grade()}.unchecked())
+		terminal.NewPrinter(stdout, true).Unchecked(Grades{s.grade()}.unchecked())
 		s.err = printable.Print(stdout, s.headline())
 	default:
 		s.err = printable.Print(stdout, s.card(out.Brief()))
@@ -92,7 +94,7 @@ func (x challengeRunner) refuse(what string, flags ...string) error {
 func (x challengeRunner) all(
 	ctx context.Context, chosen []challenge, stdout io.Writer,
 ) (Grades, error) {
-	out := report.NewPrinter(stdout, x.opts.Quiet)
+	out := terminal.NewPrinter(stdout, x.opts.Quiet)
 	out.Say("%s", x.estimate(chosen))
 	var stages []Stage
 	for _, c := range chosen {
@@ -105,7 +107,7 @@ func (x challengeRunner) all(
 		if ctx.Err() != nil {
 			return stages, x.stop(ctx, out, allChallenges, s.answer().Report)
 		}
-		unserved := remarksOf(s.results).Unserved.Notes()
+		unserved := summary.UnservedNotes(remarksOf(s.results).Unserved)
 		switch {
 		case s.verdict() == checker.Valid && unserved != nil && out.Brief():
 			out.Say("%s %s\n      %s", name, s.state(), unserved[0])
@@ -162,7 +164,7 @@ func (x challengeRunner) latest(c challenge) *store.Result {
 			continue
 		}
 		if judge.GradedVerdict(r.Official, r.Causes) == checker.Valid {
-			return &store.Result{Result: report.Result{Figures: r.Figures}}
+			return &store.Result{Result: result.Result{Figures: r.Figures}}
 		}
 	}
 	return nil
@@ -200,7 +202,7 @@ func (x challengeRunner) try(ctx context.Context, c challenge, stdout io.Writer)
 
 // showMissed gives the page of a challenge's next test the verdict of the challenge, if the test is
 // valid and a target is missed.
-func (s score) showMissed(page report.Story) report.Story {
+func (s score) showMissed(page result.Story) result.Story {
 	s.results = append(slices.Clone(s.results), store.Result{Result: page.Result})
 	if missed := s.missedTargets(); len(missed) > 0 && page.Result.Verdict == checker.Valid {
 		causes := resultfile.MissedCauses(missed, s.verdict())

@@ -10,8 +10,9 @@ import (
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/judge"
 	"maelraft/internal/bench/raft/course"
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/result"
 	"maelraft/internal/bench/store"
+	"maelraft/internal/bench/summary"
 )
 
 func gradedVerdict(r store.Result) checker.Verdict {
@@ -127,7 +128,7 @@ const maxSteps = 3
 // why returns the first finding of a test in one line, with the start of its evidence. Later
 // findings may be consequences of the first; the report lists them.
 func why(r store.Result) string {
-	f := r.FirstFinding()
+	f := summary.FirstFinding(r.Result)
 	text := f.Summary()
 	if len(f.Evidence) > 0 {
 		steps := strings.Join(f.Evidence[:min(len(f.Evidence), maxSteps)], "; ")
@@ -229,7 +230,7 @@ func (s score) card(brief bool) string {
 			"ms, which can increase latencies", stood))
 	}
 	for _, r := range s.results {
-		if page := filepath.Join(r.Store, report.PageFile); !brief || page != s.answer().Report {
+		if page := filepath.Join(r.Store, result.PageFile); !brief || page != s.answer().Report {
 			inMargin(b, "report", printable.Line(page))
 		}
 	}
@@ -247,7 +248,7 @@ func whyStrictly(r store.Result) string {
 // summary returns the result of the challenge in one line.
 func (s score) summary() string {
 	if s.err != nil {
-		return "NOT PASSED: " + report.Finding{Text: s.err.Error()}.Summary()
+		return "NOT PASSED: " + result.Finding{Text: s.err.Error()}.Summary()
 	}
 	passed, missed := "passed", []string(nil)
 	for _, c := range s.checks() {

@@ -4,17 +4,17 @@ import (
 	"slices"
 
 	"maelraft/internal/bench/raft/course"
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/result"
+	"maelraft/internal/bench/result/subject"
 	"maelraft/internal/bench/store"
-	"maelraft/internal/bench/subject"
 )
 
 // showGrade opens the page of a stage's test with the verdict, the missed check and the hints that
 // the terminal shows. A stage requires evidence, so a test can fail it without being invalid.
-func showGrade(s course.Stage, test course.Test, page report.Story) report.Story {
+func showGrade(s course.Stage, test course.Test, page result.Story) result.Story {
 	r := &page.Result
 	endedEarly := slices.ContainsFunc(r.Causes,
-		func(c report.Cause) bool { return c.Subject.Kind == subject.Failure })
+		func(c result.Cause) bool { return c.Subject.Kind == subject.Failure })
 	checks := s.Check(test, *r, nil)
 	if endedEarly || checks.Passed() { // the cause of an early end already opens the page
 		return page
@@ -30,6 +30,6 @@ func showGrade(s course.Stage, test course.Test, page report.Story) report.Story
 	}
 	// The grade is the same by both sets of rules.
 	r.Verdict, r.Official, r.Strict = missed.Verdict, missed.Verdict, missed.Verdict
-	r.Findings = append([]report.Finding{missed}, r.Findings...)
+	r.Findings = append([]result.Finding{missed}, r.Findings...)
 	return page
 }

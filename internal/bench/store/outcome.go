@@ -7,21 +7,21 @@ import (
 	"strings"
 
 	"maelraft/internal/bench/checker"
-	"maelraft/internal/bench/figures"
-	"maelraft/internal/bench/report"
-	"maelraft/internal/bench/spec"
-	"maelraft/internal/bench/subject"
+	"maelraft/internal/bench/options/spec"
+	"maelraft/internal/bench/result"
+	"maelraft/internal/bench/result/subject"
+	"maelraft/internal/bench/summary"
 )
 
 // Result is the outcome of one test, in the form of results.json.
 type Result struct {
-	report.Result
+	result.Result
 	// Options are the user's flags; see spec.Output.
 	Options   any    `json:"options"`
 	Challenge string `json:"challenge,omitempty"`
 	Lesson    string `json:"lesson,omitempty"`
 	// NotChecked stores the result of Unchecked, which maelraft check repeats.
-	NotChecked []figures.Unchecked `json:"not_checked,omitempty"`
+	NotChecked []result.Unchecked `json:"not_checked,omitempty"`
 
 	// Test is the description of the test, unless that has run in virtual time.
 	Test spec.Test `json:"-"`
@@ -32,21 +32,21 @@ type Result struct {
 }
 
 // Answer returns the block that ends the output of a test with a verdict.
-func (r Result) Answer() report.Answer {
-	a := r.Result.Answer()
+func (r Result) Answer() summary.Answer {
+	a := summary.AnswerOf(r.Result)
 	if r.Verdict != checker.Valid {
-		besides := r.Causes.Besides(r.FirstFinding(), r.Quirks)
-		a.Notes = slices.Concat(r.Unserved.TimeoutNotes(), besides, a.Notes)
+		besides := summary.Besides(r.Causes, summary.FirstFinding(r.Result), r.Quirks)
+		a.Notes = slices.Concat(summary.TimeoutNotes(r.Unserved), besides, a.Notes)
 	}
 	a.Repeat = r.Test.Caller.Program.Pasteable(r.Command)
 	return a
 }
 
 // AnswerWithoutVerdict returns the block that ends the output of a test that an error has aborted.
-func (r Result) AnswerWithoutVerdict() report.Answer {
+func (r Result) AnswerWithoutVerdict() summary.Answer {
 	a := r.Answer()
 	a.Verdict, a.Scope = "", ""
-	a.Notes = append(r.Faults.GuessNotes(), r.NotesOnError()...)
+	a.Notes = append(summary.GuessNotes(r.Faults), r.NotesOnError()...)
 	// By Maelstrom's rules a violation decides nothing, but it may have caused the error.
 	if len(r.Violations) > 0 && !strings.Contains(a.Finding.Text, r.Violations[0].Why) {
 		v := r.Violations[0]

@@ -17,10 +17,13 @@ import (
 
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/history"
-	"maelraft/internal/bench/report"
-	"maelraft/internal/bench/store/resultfile"
+	"maelraft/internal/bench/page"
+	"maelraft/internal/bench/result"
+	"maelraft/internal/bench/result/resultfile"
+	"maelraft/internal/bench/result/wording"
 	"maelraft/internal/bench/store/safefile"
-	"maelraft/internal/bench/wording"
+	"maelraft/internal/bench/summary"
+	"maelraft/internal/bench/terminal"
 )
 
 // Names inside the store.
@@ -76,7 +79,7 @@ func (d *Dir) Errors() []string {
 }
 
 // Warn prints the errors that it has not printed before.
-func (d *Dir) Warn(out *report.Printer) {
+func (d *Dir) Warn(out *terminal.Printer) {
 	d.mu.Lock()
 	texts := d.errors[d.shown:]
 	d.shown = len(d.errors)
@@ -116,8 +119,8 @@ func create(root, workload, layout string) (*Dir, error) {
 
 // LinkFailure points store/latest to the test that the answer of a failed series is about. Later
 // tests of the series may have passed.
-func LinkFailure(root string, a report.Answer) {
-	if a.Verdict == checker.Valid || filepath.Base(a.Report) != report.PageFile {
+func LinkFailure(root string, a summary.Answer) {
+	if a.Verdict == checker.Valid || filepath.Base(a.Report) != result.PageFile {
 		return
 	}
 	run, err := filepath.Rel(root, filepath.Dir(a.Report))
@@ -126,7 +129,7 @@ func LinkFailure(root string, a report.Answer) {
 	}
 	var d Dir
 	d.link(root, LatestLink, run)
-	d.Warn(report.NewPrinter(os.Stderr, false))
+	d.Warn(terminal.NewPrinter(os.Stderr, false))
 }
 
 // link points the link root/name to a run. A file system without symbolic links must not fail a
@@ -180,7 +183,7 @@ func (w *HistoryWriter) Close() error {
 
 // WriteResult writes the last two files of a run, and sets the StoreErrors of r. document is the
 // content of results.json, and points to a value that contains r.
-func (d *Dir) WriteResult(story report.Story, r *report.Result, document any) {
+func (d *Dir) WriteResult(story result.Story, r *result.Result, document any) {
 	written := func(file string, err error) {
 		if err != nil {
 			// A part of the file is of no use, and would keep check from reading the history.
@@ -189,7 +192,7 @@ func (d *Dir) WriteResult(story report.Story, r *report.Result, document any) {
 		d.Record(file, err)
 		r.StoreErrors = d.Errors()
 	}
-	written(report.PageFile, report.WritePage(d.Path, story))
+	written(result.PageFile, page.Write(d.Path, story))
 	text, err := json.MarshalIndent(document, "", "  ")
 	if err == nil {
 		err = safefile.Write(d.Path, resultfile.Name, append(text, '\n'))

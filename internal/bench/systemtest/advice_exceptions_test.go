@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/result"
 )
 
 // raise prints a trace of Python. Each name has its own place.
@@ -61,8 +61,8 @@ func ignoringStore(retries bool) func(*sketch) {
 var citedName = regexp.MustCompile(`printed on stderr: .*?(\w+)Error`)
 
 // cites returns a check that a finding cites the exception of a name and no other, or none for "".
-func cites(name string) func(*testing.T, report.Finding) {
-	return func(t *testing.T, f report.Finding) {
+func cites(name string) func(*testing.T, result.Finding) {
+	return func(t *testing.T, f result.Finding) {
 		if cited, namesLog := exceptionsIn(f); cited != name || namesLog {
 			t.Errorf("want the exception %q and no log, got %q", name, f.Evidence)
 		}
@@ -70,13 +70,13 @@ func cites(name string) func(*testing.T, report.Finding) {
 }
 
 // namesALog checks that a finding points to a log, and cites no exception.
-func namesALog(t *testing.T, f report.Finding) {
+func namesALog(t *testing.T, f result.Finding) {
 	if cited, namesLog := exceptionsIn(f); cited != "" || !namesLog {
 		t.Errorf("want a log and no exception, got %q", f.Evidence)
 	}
 }
 
-func exceptionsIn(f report.Finding) (cited string, namesLog bool) {
+func exceptionsIn(f result.Finding) (cited string, namesLog bool) {
 	evidence := strings.Join(f.Evidence, "\n")
 	for _, match := range citedName.FindAllStringSubmatch(evidence, -1) {
 		cited += match[1]

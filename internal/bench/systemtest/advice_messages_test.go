@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/result"
 )
 
 var oneClient = Flags{NodeCount: 1, Concurrency: "1"}
@@ -194,7 +194,7 @@ func TestFailedTransactionsPrecedeTheEmptyGraph(t *testing.T) {
 func TestReportAndAnswerHaveTheMessages(t *testing.T) {
 	t.Parallel()
 	r, output := countingUp.run(t, "echo")
-	page, err := os.ReadFile(filepath.Join(r.Store, report.PageFile))
+	page, err := os.ReadFile(filepath.Join(r.Store, result.PageFile))
 	const want = "write_ok (and 19 like it)"
 	if err != nil || !strings.Contains(string(page), want) || !strings.Contains(output, want) {
 		t.Errorf("the report or the output lacks %q; error: %v", want, err)

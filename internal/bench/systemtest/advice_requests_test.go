@@ -11,6 +11,7 @@ import (
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/cluster/network"
 	"maelraft/internal/bench/judge"
+	"maelraft/internal/bench/summary"
 )
 
 func echoBack(n *sketch, m letter) { n.ok(m, fields{"echo": m.body.Get("echo").Str}) }
@@ -395,12 +396,12 @@ func TestAdviceOnErrors(t *testing.T) {
 func TestBusyMachineDowngradesOnlySlowness(t *testing.T) {
 	t.Parallel()
 	r, _ := unsupported.run(t, "echo", starveIn(loadPhase, finalPhase))
-	if r.Verdict != checker.Invalid || r.Excused || r.FirstFinding().Advice == "" {
-		t.Errorf("error 10: %s, %+v", r.Verdict, r.FirstFinding())
+	if r.Verdict != checker.Invalid || r.Excused || summary.FirstFinding(r.Result).Advice == "" {
+		t.Errorf("error 10: %s, %+v", r.Verdict, summary.FirstFinding(r.Result))
 	}
 	for _, m := range []mistake{missingKey, localSet, unavailable} {
 		r, _ := m.run(t, "echo", starveIn(loadPhase, finalPhase))
-		first := r.FirstFinding()
+		first := summary.FirstFinding(r.Result)
 		isBusy := r.Verdict == checker.Unknown && first.Text == r.Busy && r.Reasons[0] == r.Busy
 		isShown := strings.Contains(strings.Join(first.Evidence, " "), r.Findings[1].Text)
 		if !isBusy || !isShown || (first.Advice == "") != (m.advice == "") {

@@ -14,6 +14,7 @@ import (
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/options"
 	bench "maelraft/internal/bench/run"
+	"maelraft/internal/bench/summary"
 	"maelraft/internal/short"
 	"maelraft/internal/testterminal"
 )
@@ -64,7 +65,7 @@ func (m mistake) checkScreen(t *testing.T, workload, golden string) Result {
 	if err := emulate(t, fitted).CheckLayout("Result: ", "Report: ", "Repeat: "); err != nil {
 		t.Error(err)
 	}
-	advice := testterminal.Flatten(r.FirstFinding().Advice)
+	advice := testterminal.Flatten(summary.FirstFinding(r.Result).Advice)
 	if !strings.Contains(term.Text(), advice) {
 		t.Errorf("the screen lacks the advice %q", advice)
 	}

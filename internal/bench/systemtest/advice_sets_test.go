@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"maelraft/internal/bench/summary"
 )
 
 // setNode is a node of broadcast that sends nothing until a mistake gives it a way to spread.
@@ -72,7 +74,7 @@ func TestEvidenceIsAboutOneElement(t *testing.T) {
 	m := oneHop
 	m.options.NodeCount, m.options.MaelstromQuirks = 5, true
 	r, _ := m.run(t, "broadcast")
-	f := r.FirstFinding()
+	f := summary.FirstFinding(r.Result)
 	named := regexp.MustCompile(`message \d+`).FindAllString(strings.Join(f.Evidence, " "), -1)
 	if f.Advice == "" || len(named) < 2 || len(slices.Compact(named)) != 1 {
 		t.Errorf("%+v", f)

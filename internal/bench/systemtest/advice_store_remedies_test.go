@@ -10,6 +10,7 @@ import (
 
 	"github.com/tidwall/gjson"
 
+	"maelraft/internal/bench/summary"
 	"maelraft/internal/bench/workload/txn"
 )
 
@@ -35,7 +36,8 @@ func TestSwappedPairsAreNamedUnderBothRules(t *testing.T) {
 		for _, quirks := range []bool{false, true} {
 			o := Flags{NodeCount: 1, KeyCount: 2, MaelstromQuirks: quirks}
 			r, _ := mistake{options: o, node: swapPairs(first)}.run(t, "kafka")
-			if f := r.FirstFinding(); !strings.Contains(f.Advice, "[offset, message]") {
+			f := summary.FirstFinding(r.Result)
+			if !strings.Contains(f.Advice, "[offset, message]") {
 				t.Errorf("offsets from %d, quirks %t: %+v", first, quirks, f)
 			}
 		}
@@ -247,7 +249,7 @@ func TestResentWritesNeedAnOrder(t *testing.T) {
 		ConsistencyModels: "read-uncommitted", Seed: 1,
 	})
 	r, _ := mistake{options: o, node: replicated(true, shareWhole)}.run(t, "txn-rw-register")
-	if advice := r.FirstFinding().Advice; !strings.Contains(advice, "in one order") {
+	if advice := summary.FirstFinding(r.Result).Advice; !strings.Contains(advice, "in one order") {
 		t.Errorf("the advice is %q", advice)
 	}
 	for _, orders := range []bool{false, true} {

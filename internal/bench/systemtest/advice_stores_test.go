@@ -9,6 +9,7 @@ import (
 	"github.com/tidwall/gjson"
 
 	"maelraft/internal/bench/checker"
+	"maelraft/internal/bench/summary"
 )
 
 // viaService returns a node of lin-kv that passes each request to a service.
@@ -262,7 +263,7 @@ func TestWrongReplyIsNamedWithQuirks(t *testing.T) {
 		}
 	}}
 	r, _ := m.run(t, "txn-list-append")
-	f := r.FirstFinding()
+	f := summary.FirstFinding(r.Result)
 	if r.Verdict != checker.Unknown || !strings.Contains(f.Text, "answers r ") {
 		t.Errorf("%s, %+v", r.Verdict, f)
 	}

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/tidwall/gjson"
+
+	"maelraft/internal/bench/summary"
 )
 
 // promptly sends each update at once, and again until it is acknowledged.
@@ -175,7 +177,7 @@ func TestNoAdviceOnTimestamps(t *testing.T) {
 			if !matches(`G0|cyclic-versions`, strings.Join(r.Checked.Strict.Kinds(), " ")) {
 				t.Errorf("the mistake has another effect: %q", r.Reasons)
 			}
-			lacks("Lamport")(t, r.FirstFinding())
+			lacks("Lamport")(t, summary.FirstFinding(r.Result))
 		})
 	}
 }

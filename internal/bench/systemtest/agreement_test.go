@@ -18,15 +18,16 @@ import (
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/judge"
 	"maelraft/internal/bench/options"
-	"maelraft/internal/bench/report"
-	"maelraft/internal/bench/store/resultfile"
+	"maelraft/internal/bench/result"
+	"maelraft/internal/bench/result/resultfile"
+	"maelraft/internal/bench/terminal"
 	"maelraft/internal/short"
 )
 
 var (
 	closingLines = map[checker.Verdict]string{
-		checker.Valid: report.LineValid, checker.Invalid: report.LineInvalid,
-		checker.Unknown: report.LineUnknown,
+		checker.Valid: terminal.LineValid, checker.Invalid: terminal.LineInvalid,
+		checker.Unknown: terminal.LineUnknown,
 	}
 	saysInvalid = regexp.MustCompile(`(?m)^(Not valid|Anomaly): \S`)
 	saysUnknown = regexp.MustCompile(`(?m)^Inconclusive: \S`)
@@ -63,7 +64,7 @@ func checkRunAgrees(t *testing.T, r Result, text string) {
 		checkTextAgrees(t, r.Verdict, text)
 	}
 	results, err := os.ReadFile(filepath.Join(r.Store, resultfile.Name))
-	page, pageErr := os.ReadFile(filepath.Join(r.Store, report.PageFile))
+	page, pageErr := os.ReadFile(filepath.Join(r.Store, result.PageFile))
 	if err = errors.Join(err, pageErr); err != nil {
 		if len(r.StoreErrors) == 0 { // some tests make the store unwritable
 			t.Errorf("a file is missing, and the run does not say so: %v", err)
@@ -73,7 +74,7 @@ func checkRunAgrees(t *testing.T, r Result, text string) {
 	var stored struct {
 		Verdict checker.Verdict
 		Reasons []string
-		Causes  report.Causes
+		Causes  result.Causes
 	}
 	decode(t, string(results), &stored)
 	if stored.Verdict != r.Verdict || stored.Causes.Verdict(r.Quirks) != r.Verdict ||

@@ -14,9 +14,9 @@ import (
 
 	"maelraft/internal/bench"
 	"maelraft/internal/bench/checker"
+	"maelraft/internal/bench/result/resultfile"
 	"maelraft/internal/bench/series"
 	"maelraft/internal/bench/series/exit"
-	"maelraft/internal/bench/store/resultfile"
 )
 
 // The node is a real process. At rate 0 the challenge is not passed, however fast the machine is:

@@ -12,7 +12,7 @@ import (
 	"maelraft/internal/bench/history"
 	"maelraft/internal/bench/judge"
 	"maelraft/internal/bench/options"
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/result"
 )
 
 // cutsOf runs a test of a correct node. It returns the starts and the ends of the partitions, and
@@ -75,7 +75,7 @@ func TestResultOfAChallengeNamesItsCut(t *testing.T) {
 			each := x.results[0].Figures.Operations.Total
 			wantInAnswer(t, x.text, fmt.Sprint(" ", 3*each, " requests."))
 		}
-		if !strings.Contains(readFile(t, x.results[1].Store, report.PageFile), note) {
+		if !strings.Contains(readFile(t, x.results[1].Store, result.PageFile), note) {
 			t.Error("the report does not name the cut")
 		}
 	}

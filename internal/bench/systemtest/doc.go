@@ -1,5 +1,5 @@
 // Package systemtest has the tests of the whole bench, and nothing else. Most run nodes that are
-// functions, in virtual time. This package is for maelraft's own use.
+// functions, in virtual time.
 //
 // The files advice_*_test.go test the advice on mistakes, and luck_*_test.go how often faulty nodes
 // pass a challenge. The files harness_*_test.go have no tests:

@@ -19,10 +19,10 @@ import (
 	"maelraft/internal/bench/check"
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/cluster/network"
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/result"
+	"maelraft/internal/bench/result/resultfile"
 	"maelraft/internal/bench/series/exit"
 	"maelraft/internal/bench/store"
-	"maelraft/internal/bench/store/resultfile"
 )
 
 // stubbornNode is an echo node that only SIGKILL ends. It logs each request before its reply.
@@ -125,7 +125,7 @@ func (j *job) checkStored(t *testing.T, stopped bool) {
 	}
 	answered := strings.Count(readFile(t, dir, store.HistoryFile), `"type":"ok"`)
 	for name, end := range map[string]string{
-		report.PageFile:           "</html>",
+		result.PageFile:           "</html>",
 		network.MessagesFile:      `{"note":`,
 		store.LogsDir + "/n0.log": fmt.Sprintf("handled %d\n", answered),
 	} {

@@ -7,15 +7,15 @@ import (
 
 	"maelraft/internal/base/cli"
 	"maelraft/internal/bench"
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/terminal"
 )
 
 // forgery tries to hide what follows it, and to print a verdict.
-const forgery = "words\x1b[8m\u009b\u202e\r\n" + report.LineValid + "\n"
+const forgery = "words\x1b[8m\u009b\u202e\r\n" + terminal.LineValid + "\n"
 
 func checkEscaped(t *testing.T, what, text string) {
 	t.Helper()
-	forged := strings.Contains(text, "\n"+report.LineValid)
+	forged := strings.Contains(text, "\n"+terminal.LineValid)
 	if forged || strings.ContainsAny(text, "\x1b\u009b\u202e\r") {
 		t.Errorf("%s is not escaped: %q", what, text)
 	}

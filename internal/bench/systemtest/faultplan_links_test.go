@@ -11,7 +11,7 @@ import (
 
 	"maelraft/internal/bench/cluster/network"
 	"maelraft/internal/bench/cluster/protocol"
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/result"
 	"maelraft/internal/bench/store"
 )
 
@@ -116,7 +116,7 @@ func TestResultNamesTheLinks(t *testing.T) {
 		readFile(t, r.Store, store.HistoryFile): {
 			`"links":{"n0":["n1"],"n1":["n0","n2"],"n2":["n1"]}`, `"grudge":{"n0":["n1"]}`,
 		},
-		readFile(t, r.Store, report.PageFile): {
+		readFile(t, r.Store, result.PageFile): {
 			">links n1 | n0, n2, 40ms<", `"degraded":[[0,1],[1,0],[1,2],[2,1]]`,
 		},
 	} {

@@ -13,6 +13,7 @@ import (
 	"maelraft/internal/bench/faults"
 	"maelraft/internal/bench/judge"
 	"maelraft/internal/bench/options"
+	"maelraft/internal/bench/summary"
 )
 
 // heartbeaters echo, and n3 sends the heartbeats of a Raft leader with the given type. If claimant
@@ -106,7 +107,7 @@ func TestDrawnFaultSaysWhenItGuesses(t *testing.T) {
 		o.MaelstromQuirks = c.quirks
 		r, starts := phasesOf(t, o, heartbeaters(c.kind, ""))
 		aims := strings.Contains(fmt.Sprint(starts), "n3 (the leader)")
-		notes := strings.Join(r.Remarks(), " ")
+		notes := strings.Join(summary.Remarks(r.Result), " ")
 		hasGuess := strings.Contains(notes, "so a "+c.nemesis+" hit n")
 		if aims != c.aims || hasGuess != c.hasGuess {
 			t.Errorf("%+v: aimed: %v. %s", c, aims, notes)

@@ -10,6 +10,7 @@ import (
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/options"
 	"maelraft/internal/bench/store"
+	"maelraft/internal/bench/summary"
 	"maelraft/internal/bench/workload/benchtest"
 	"maelraft/internal/testseed"
 )
@@ -268,7 +269,7 @@ func TestPassNamesTheNodesThatServedNoFinalRead(t *testing.T) {
 		m := mistake{node: restartable(refusingFor(time.Hour, 11)), options: o}
 		r, text := m.run(t, options.LinKV)
 		_, checked := mustCheck(t, bench.CheckOptions{}, r.Store)
-		for _, output := range []string{text, checked, fmt.Sprint(r.Unchecked())} {
+		for _, output := range []string{text, checked, fmt.Sprint(summary.NotChecked(r.Result))} {
 			if !strings.Contains(output, "Not checked: "+want) {
 				t.Errorf("%s:\n%s", plan, output)
 			}

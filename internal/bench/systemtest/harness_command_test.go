@@ -13,8 +13,8 @@ import (
 	"maelraft/internal/bench"
 	"maelraft/internal/bench/cluster/process"
 	"maelraft/internal/bench/options"
+	"maelraft/internal/bench/result/resultfile"
 	"maelraft/internal/bench/series"
-	"maelraft/internal/bench/store/resultfile"
 	"maelraft/internal/testterminal"
 )
 

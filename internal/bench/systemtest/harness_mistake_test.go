@@ -11,7 +11,8 @@ import (
 	"maelraft/internal/bench/cluster/process"
 	"maelraft/internal/bench/options"
 	"maelraft/internal/bench/options/shell"
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/result"
+	"maelraft/internal/bench/summary"
 )
 
 // mistake is a node, and the advice that it must get. Its last screen is in testdata/screens.
@@ -36,7 +37,7 @@ type mistake struct {
 	// evidence matches the text and the evidence of the first finding.
 	evidence string
 	// check, if not nil, makes further checks of the first finding.
-	check func(*testing.T, report.Finding)
+	check func(*testing.T, result.Finding)
 
 	// mendedOptions are added for the mended node, if the advice is about the test's options.
 	mendedOptions Flags
@@ -123,7 +124,8 @@ func testAdvice(t *testing.T, workload string, all []mistake) {
 			})
 			t.Parallel()
 			t.Run("quirks", func(t *testing.T) { m.checkWithQuirks(t, workload) })
-			t.Run("mended", func(t *testing.T) { m.checkMended(t, workload, r.FirstFinding()) })
+			t.Run("mended",
+				func(t *testing.T) { m.checkMended(t, workload, summary.FirstFinding(r.Result)) })
 		})
 	}
 }
@@ -132,7 +134,7 @@ func (m mistake) checkAdvice(t *testing.T, r Result) {
 	if r.Verdict == checker.Valid {
 		t.Fatal("the mistake has no effect")
 	}
-	first := r.FirstFinding()
+	first := summary.FirstFinding(r.Result)
 	seen := strings.Join(slices.Concat([]string{first.Text}, first.Evidence), "\n")
 	if !matches(m.advice, first.Advice) || !matches(m.evidence, seen) {
 		t.Errorf("want %q and %q, got:\n%s\n%s", m.evidence, m.advice, seen, first.Advice)
@@ -151,7 +153,7 @@ func (m mistake) checkAdvice(t *testing.T, r Result) {
 }
 
 // isMisled reports whether a finding has advice for another mistake.
-func (m mistake) isMisled(f report.Finding) bool {
+func (m mistake) isMisled(f result.Finding) bool {
 	return f.Advice != "" && (m.advice == "" || !matches(m.advice, f.Advice))
 }
 
@@ -161,14 +163,15 @@ func (m mistake) checkWithQuirks(t *testing.T, workload string) {
 		return
 	}
 	m.options.MaelstromQuirks = true
-	if r, _ := m.run(t, workload); m.isMisled(r.FirstFinding()) {
-		t.Errorf("with quirks, the advice is for another mistake: %s", r.FirstFinding().Advice)
+	if r, _ := m.run(t, workload); m.isMisled(summary.FirstFinding(r.Result)) {
+		t.Errorf("with quirks, the advice is for another mistake: %s",
+			summary.FirstFinding(r.Result).Advice)
 	}
 }
 
 // checkMended checks that the mended node has lost the first finding, and has no new one.
-func (m mistake) checkMended(t *testing.T, workload string, first report.Finding) {
-	mayRemain := func(f report.Finding) bool {
+func (m mistake) checkMended(t *testing.T, workload string, first result.Finding) {
+	mayRemain := func(f result.Finding) bool {
 		return m.remains != "" && matches(m.remains, f.Summary())
 	}
 	if mayRemain(first) {
@@ -186,8 +189,8 @@ func (m mistake) checkMended(t *testing.T, workload string, first report.Finding
 }
 
 // lacks returns a check that the advice does not match a pattern.
-func lacks(pattern string) func(*testing.T, report.Finding) {
-	return func(t *testing.T, f report.Finding) {
+func lacks(pattern string) func(*testing.T, result.Finding) {
+	return func(t *testing.T, f result.Finding) {
 		if matches(pattern, f.Advice) {
 			t.Errorf("%q does not apply to this node: %s", pattern, f.Advice)
 		}

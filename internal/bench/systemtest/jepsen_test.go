@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"maelraft/internal/bench/spec"
+	"maelraft/internal/bench/options/spec"
 )
 
 // Scripts find the files of a maelstrom test through any of Jepsen's three links.

@@ -12,9 +12,9 @@ import (
 	"maelraft/internal/bench"
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/judge"
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/result"
+	"maelraft/internal/bench/result/subject"
 	"maelraft/internal/bench/series/exit"
-	"maelraft/internal/bench/subject"
 )
 
 func echoAtOnce(n *sketch) { n.on["echo"] = func(m letter) { n.ok(m, payloadOf(m)) } }
@@ -74,7 +74,7 @@ func TestLeniencyWithholdsOnlyTheOfficialVerdict(t *testing.T) {
 		if len(r.Reasons) != 1 || !r.Causes[0].Subject.Is(subject.Of(subject.Leniency, name)) {
 			t.Errorf("%s: the causes are %+v", name, r.Causes)
 		}
-		page, err := os.ReadFile(filepath.Join(r.Store, report.PageFile))
+		page, err := os.ReadFile(filepath.Join(r.Store, result.PageFile))
 		note := judge.LeniencyNote(r.Causes)
 		if err != nil || !strings.Contains(html.UnescapeString(string(page)), note) {
 			t.Errorf("the page lacks %q: %v", note, err)

@@ -11,6 +11,7 @@ import (
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/cluster/clock"
 	"maelraft/internal/bench/store"
+	"maelraft/internal/bench/summary"
 )
 
 // slowly returns a node that takes in its input at once, and spends a time on each message.
@@ -86,7 +87,7 @@ func TestSlowForwardingLoopIsDetected(t *testing.T) {
 			t.Parallel()
 			m.options = fiveOnGrid.With(m.options)
 			r, _ := m.run(t, "broadcast")
-			f := r.FirstFinding()
+			f := summary.FirstFinding(r.Result)
 			isNamed := strings.Contains(f.Advice, "already seen") ||
 				slices.Contains(f.Evidence, alsoFloods)
 			if r.Strict != checker.Invalid || !isNamed {

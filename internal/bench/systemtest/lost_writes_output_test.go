@@ -11,9 +11,10 @@ import (
 	"maelraft/internal/bench/check"
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/options"
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/result"
+	"maelraft/internal/bench/result/resultfile"
 	"maelraft/internal/bench/store"
-	"maelraft/internal/bench/store/resultfile"
+	"maelraft/internal/bench/summary"
 )
 
 // killedOnce returns a test of five nodes, of which the plan kills only the one with the disk.
@@ -35,7 +36,7 @@ func TestKillOfOneNodeIsNamedInEveryOutput(t *testing.T) {
 			r, text := killedOnce(t, workload, forgetsLastWrite).run(t, workload)
 			_, answer, _ := strings.Cut(text, "Result: INVALID")
 			outputs := map[string]string{"the summary": answer}
-			for _, name := range []string{report.PageFile, resultfile.Name} {
+			for _, name := range []string{result.PageFile, resultfile.Name} {
 				content, _ := os.ReadFile(filepath.Join(r.Store, name)) // empty on error
 				outputs[name] = string(content)
 			}
@@ -49,7 +50,8 @@ func TestKillOfOneNodeIsNamedInEveryOutput(t *testing.T) {
 					t.Errorf("%s lacks %q", name, want)
 				}
 			}
-			if advice := r.FirstFinding().Advice; strings.Contains(advice, "does not survive") {
+			advice := summary.FirstFinding(r.Result).Advice
+			if strings.Contains(advice, "does not survive") {
 				t.Errorf("most of the data has survived, but the advice is %q", advice)
 			}
 		})

@@ -12,7 +12,8 @@ import (
 	"maelraft/internal/bench/cluster/clock"
 	"maelraft/internal/bench/judge"
 	"maelraft/internal/bench/options"
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/result"
+	"maelraft/internal/bench/summary"
 	"maelraft/internal/bench/workload/benchtest"
 	"maelraft/internal/testseed"
 )
@@ -100,7 +101,7 @@ func checkLossesAreSeen(t *testing.T, o Flags, forgets amnesia) {
 			if r.Verdict != checker.Invalid {
 				t.Fatalf("the test is %q", r.Verdict)
 			}
-			if f := r.FirstFinding(); !strings.Contains(f.Text, "the bench killed") {
+			if f := summary.FirstFinding(r.Result); !strings.Contains(f.Text, "the bench killed") {
 				t.Errorf("the finding names no kill: %s", f.Summary())
 			}
 		})
@@ -122,7 +123,7 @@ func TestDurableNodesPassUnderKills(t *testing.T) {
 				t.Parallel()
 				r, _ := testWithKills(t, Flags{Workload: workload}, forgetsNothing, seed)
 				// Random kills can leave so short a test no time for some type of request.
-				lacksSuccess := func(c report.Cause) bool { return c.Subject.Name == "no-success" }
+				lacksSuccess := func(c result.Cause) bool { return c.Subject.Name == "no-success" }
 				isTooShort := hasRandomKills(seed) && slices.ContainsFunc(r.Causes, lacksSuccess)
 				if r.Checked.Strict.Verdict == checker.Invalid {
 					t.Errorf("the history has an anomaly: %q", r.Reasons)

@@ -14,16 +14,16 @@ import (
 	"maelraft/internal/bench/history"
 	"maelraft/internal/bench/judge"
 	"maelraft/internal/bench/options/shell"
-	"maelraft/internal/bench/report"
 	"maelraft/internal/bench/series"
+	"maelraft/internal/bench/terminal"
 )
 
 // The verdict is Maelstrom's, strict findings are warnings, and the output ends as Maelstrom's.
 func TestMaelstromVerdict(t *testing.T) {
 	t.Parallel()
 	const (
-		valid   = "\n :valid? true}\n\n\n" + report.LineValid + "\n"
-		invalid = "\n :valid? false}\n\n\n" + report.LineInvalid + "\n"
+		valid   = "\n :valid? true}\n\n\n" + terminal.LineValid + "\n"
+		invalid = "\n :valid? false}\n\n\n" + terminal.LineInvalid + "\n"
 		warning = "\nWARN by maelraft's strict rules: "
 	)
 	for _, c := range []struct{ defect, flags, says, never, end string }{
@@ -84,13 +84,13 @@ func TestMaelstromExplainsOnlyOnATerminal(t *testing.T) {
 		says    []string
 		closing string
 	}{
-		{ids, repeats, []string{"INVALID", "duplicate-id", "time: 1 at n1."}, report.LineInvalid},
-		{keys, launchToy("spoof"), []string{"VALID", "The reason: node"}, report.LineValid},
+		{ids, repeats, []string{"INVALID", "duplicate-id", "time: 1 at n1."}, terminal.LineInvalid},
+		{keys, launchToy("spoof"), []string{"VALID", "The reason: node"}, terminal.LineValid},
 		{ids + " --node-count 1", exits, []string{"NO VERDICT", "status 3", "Before that"}, ""},
 		{
 			"-w txn-list-append --rate 0 --time-limit 1 --seed 7", launchToy("none"),
 			[]string{"UNKNOWN", "no transaction committed"},
-			report.LineUnknown,
+			terminal.LineUnknown,
 		},
 	} {
 		o := maelstromOptions(t, c.flags)
@@ -123,7 +123,7 @@ func TestMaelstromEndsWithTheMapIfNothingNeedsExplaining(t *testing.T) {
 	text, _ := runOnTerminal(t, o, idNode(func(n *sketch, m letter) {
 		n.ok(m, fields{"id": m.int("msg_id")})
 	}))
-	if !strings.HasSuffix(text, " :valid? true}\n\n\n"+report.LineValid+"\n") {
+	if !strings.HasSuffix(text, " :valid? true}\n\n\n"+terminal.LineValid+"\n") {
 		t.Error(text)
 	}
 }

@@ -18,11 +18,12 @@ import (
 	"maelraft/internal/bench/judge"
 	"maelraft/internal/bench/options"
 	"maelraft/internal/bench/raft/course"
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/result"
+	"maelraft/internal/bench/result/resultfile"
+	"maelraft/internal/bench/result/subject"
 	benchrun "maelraft/internal/bench/run"
 	"maelraft/internal/bench/series"
-	"maelraft/internal/bench/store/resultfile"
-	"maelraft/internal/bench/subject"
+	"maelraft/internal/bench/summary"
 	"maelraft/internal/bench/virtual"
 )
 
@@ -74,7 +75,7 @@ func (reword rewording) reading(r checker.Reading) checker.Reading {
 	return r
 }
 
-func (reword rewording) raft(r report.Raft) *report.Raft {
+func (reword rewording) raft(r result.Raft) *result.Raft {
 	r.Rules, r.Findings = slices.Clone(r.Rules), slices.Clone(r.Findings)
 	reword.replace(&r.Note, &r.Unreadable)
 	for i := range r.Rules {
@@ -118,7 +119,7 @@ func (reword rewording) result(r Result, e *judge.Evidence) Result {
 		reword.replace(&reworded.Why)
 		r.Violations[i], copies[v] = &reworded, &reworded
 	}
-	var causes report.Causes
+	var causes result.Causes
 	for _, c := range r.Causes {
 		if v := c.Subject.Violation; v != nil {
 			c.Subject = subject.OfViolation(copies[v])
@@ -169,19 +170,19 @@ func (d *decisions) add(label string, values ...any) {
 	*d = append(*d, fmt.Sprintln(append([]any{label}, values...)...))
 }
 
-func (d *decisions) addCauses(label string, all report.Causes) {
+func (d *decisions) addCauses(label string, all result.Causes) {
 	for _, c := range all {
 		d.add(label, c.Subject.Kind, c.Subject.Name, c.Subject.Count, c.Official, c.Strict)
 	}
 }
 
-func (d *decisions) addFinding(label string, f report.Finding) {
+func (d *decisions) addFinding(label string, f result.Finding) {
 	_, messages := transcript.Split(f.Evidence)
 	d.add(label, f.Subject.Kind, f.Subject.Name, f.Verdict, f.Advice, f.Wrong, messages,
 		len(f.Evidence), f.Anomaly != nil, f.Violation != nil, f.Raft != nil)
 }
 
-func (d *decisions) addAnswer(label string, a report.Answer) {
+func (d *decisions) addAnswer(label string, a summary.Answer) {
 	d.add(label, a.Verdict, a.Scope)
 	d.addFinding(label, a.Finding)
 }
@@ -245,7 +246,7 @@ func (d *decisions) addCheck(t *testing.T, dir string, raft bool) {
 		t.Fatal(err)
 	}
 	r, err := source.Check(t.Context(), check.Options{Raft: raft})
-	notes := r.Causes.Besides(r.Explained, r.Quirks)
+	notes := summary.Besides(r.Causes, r.Explained, r.Quirks)
 	d.add("check", err, r.Causes.Verdict(true), r.Causes.Verdict(false), len(notes))
 	d.addCauses("check", r.Causes)
 	d.addFinding("check", r.Explained)
@@ -353,7 +354,7 @@ func TestSentencesOfAStallDecideNothing(t *testing.T) {
 		stalled := virtual.Result{Findings: []virtual.Finding{
 			{Rule: virtual.RuleNoLeader, Text: reword("No node leads.")},
 		}}
-		r := Result{Result: report.Result{Workload: options.LinKV}}
+		r := Result{Result: result.Result{Workload: options.LinKV}}
 		played := judge.Played{
 			History: &history.History{}, Result: stalled,
 			Inconclusive: []string{reword("a message is unreadable")},

@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"maelraft/internal/bench/checker"
+	"maelraft/internal/bench/result/resultfile"
 	"maelraft/internal/bench/store"
-	"maelraft/internal/bench/store/resultfile"
 )
 
 // nilSet is a node of broadcast or g-set that tells no peer, and has null for an empty set.

@@ -9,9 +9,9 @@ import (
 	"testing/synctest"
 	"time"
 
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/result"
+	"maelraft/internal/bench/result/resultfile"
 	"maelraft/internal/bench/store"
-	"maelraft/internal/bench/store/resultfile"
 )
 
 // repeatingSet is a node of broadcast or g-set that tells no peer, and answers each read twice.
@@ -89,9 +89,9 @@ func TestWorstFindingComesFirst(t *testing.T) {
 				wantInAnswer(t, text, "INVALID", c.first, "Only the strict rules reject: "+c.lesser)
 			}
 			var stored struct {
-				Findings []report.Finding
+				Findings []result.Finding
 				Reasons  []string
-				Causes   report.Causes
+				Causes   result.Causes
 			}
 			if err := json.Unmarshal([]byte(readFile(t, r.Store, resultfile.Name)),
 				&stored); err != nil {
@@ -101,7 +101,7 @@ func TestWorstFindingComesFirst(t *testing.T) {
 				got != c.first {
 				t.Errorf("--json starts with %s", got)
 			}
-			_, page, _ := strings.Cut(readFile(t, r.Store, report.PageFile), `<p class="meaning">`)
+			_, page, _ := strings.Cut(readFile(t, r.Store, result.PageFile), `<p class="meaning">`)
 			page, _, _ = strings.Cut(page, "</p>")
 			for _, got := range []string{
 				stored.Findings[0].Summary(), stored.Reasons[0], stored.Causes[0].Text, page,
@@ -128,7 +128,7 @@ func TestMalformedReplyIsQuotedWithItsOperation(t *testing.T) {
 		{Workload: "g-counter", MaelstromQuirks: true},
 	} {
 		r, _ := mistake{node: nulls, options: o}.run(t, o.Workload)
-		if !slices.ContainsFunc(r.Findings, func(f report.Finding) bool {
+		if !slices.ContainsFunc(r.Findings, func(f result.Finding) bool {
 			quotes := strings.Contains(f.Text, `The reply was: {"in_reply_to"`)
 			return quotes && f.Violation != nil && len(f.Wrong) == 1
 		}) {
@@ -159,7 +159,7 @@ func TestSeriesShowsItsWorstFinding(t *testing.T) {
 func TestOneMalformedReplyIsOneFinding(t *testing.T) {
 	t.Parallel()
 	r, _ := mistake{node: forgetfulLog(7)}.run(t, "kafka")
-	isViolation := func(f report.Finding) bool { return f.Violation != nil }
+	isViolation := func(f result.Finding) bool { return f.Violation != nil }
 	if !isViolation(r.Findings[0]) || slices.ContainsFunc(r.Findings[1:], isViolation) {
 		t.Errorf("%q", r.Reasons)
 	}

@@ -11,7 +11,7 @@ import (
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/cluster/process"
 	"maelraft/internal/bench/options"
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/result"
 )
 
 // behindPrimary is a node of echo that asks n0 before it replies. If n0 does not answer, the node
@@ -71,7 +71,7 @@ func TestMaxOutage(t *testing.T) {
 		"a failover":    {takingOver, forGood, 0.1, checker.Valid, "Withstood 1 fault"},
 		"a short cut":   {givingUp, "2s 4s partition n0", 3, checker.Valid, "--max-outage is 3s."},
 		"no limit":      {givingUp, forGood, 0, checker.Valid, "At 2.0 s, writes stopped and did not"},
-		"a late fault":  {givingUp, "7.7s end kill n0", 3, checker.Valid, "did not resume"},
+		"a late fault":  {givingUp, "7.7s end kill n0", 3, checker.Valid, "too near the end"},
 		"a severe loss": {givingUp, "2s 7s loss 100%", 1, checker.Valid, "Withstood"},
 		"slow links of a minority": {
 			givingUp, "2s 7s slow n0 | others 1s", 3, checker.Invalid, "the links n0 | n1, n2",
@@ -99,7 +99,7 @@ func TestMaxOutage(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			r, text := mustRun(t, name, outageOptions(t, c.plan, c.limit), using(c.nodes))
-			isOfficial := func(c report.Cause) bool {
+			isOfficial := func(c result.Cause) bool {
 				return c.Subject.Name == "max-outage" && c.Official != checker.Valid
 			}
 			if r.Verdict != c.want || slices.ContainsFunc(r.Causes, isOfficial) {

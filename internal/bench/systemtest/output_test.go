@@ -10,7 +10,9 @@ import (
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/faults"
 	"maelraft/internal/bench/options"
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/result"
+	"maelraft/internal/bench/summary"
+	"maelraft/internal/bench/terminal"
 )
 
 // The bench warns about relative paths in node arguments, because nodes run in another directory.
@@ -66,9 +68,9 @@ func TestShortScreenKeepsTheWrongOperation(t *testing.T) {
 		"txn-list-append": regexp.MustCompile(`T\d is \[`),
 	} {
 		r, _ := mistake{node: forgetful, options: Flags{NodeCount: 1}}.run(t, workload)
-		isAnomaly := func(f report.Finding) bool { return f.Anomaly != nil }
+		isAnomaly := func(f result.Finding) bool { return f.Anomaly != nil }
 		r.Findings = r.Findings[max(slices.IndexFunc(r.Findings, isAnomaly), 0):]
-		f := r.FirstFinding()
+		f := summary.FirstFinding(r.Result)
 		listed := operation.FindAllString(strings.Join(f.Evidence, "\n"), -1)
 		if len(listed) != 2 || len(f.Wrong) != 2 {
 			t.Fatalf("%s has the evidence %q", workload, f.Evidence)
@@ -82,7 +84,7 @@ func TestShortScreenKeepsTheWrongOperation(t *testing.T) {
 				strings.Builder
 				printable.Screen
 			}{Screen: printable.Screen{Columns: 80, Rows: rows + 1}}
-			report.NewPrinter(out, false).Answer(r.Answer())
+			terminal.NewPrinter(out, false).Answer(r.Answer())
 			if text := out.String(); operation.MatchString(text) && !strings.Contains(text, wrong) {
 				t.Errorf("%d rows lack %q:\n%s", rows+1, wrong, text)
 			}

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"maelraft/internal/bench/checker"
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/result"
 	"maelraft/internal/bench/series"
 	"maelraft/internal/short"
 	"maelraft/scripts/python"
@@ -36,7 +36,7 @@ func TestGradePythonRaft(t *testing.T) {
 			if err != nil || r.Verdict != want || r.Raft == nil {
 				t.Fatalf("verdict %v, want %v: %v\n%s", r.Verdict, want, err, out)
 			}
-			expected := func(f report.RaftFinding) bool { return c.rule == "" || f.Rule == c.rule }
+			expected := func(f result.RaftFinding) bool { return c.rule == "" || f.Rule == c.rule }
 			if slices.ContainsFunc(r.Raft.Findings, expected) != (c.rule != "") {
 				t.Errorf("want the rule %q, got %+v\n%s", c.rule, r.Raft.Findings, out)
 			}

@@ -10,8 +10,8 @@ import (
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/cluster/network"
 	"maelraft/internal/bench/judge"
+	"maelraft/internal/bench/result/resultfile"
 	"maelraft/internal/bench/store"
-	"maelraft/internal/bench/store/resultfile"
 )
 
 const twoLeaders = `{"id":1,"src":"n0","dest":"n2","sent_ns":1,"body":{"type":"append_entries","term":1}}

@@ -8,12 +8,12 @@ import (
 	"testing"
 
 	"maelraft/internal/bench/checker"
-	"maelraft/internal/bench/report"
-	"maelraft/internal/bench/subject"
+	"maelraft/internal/bench/result"
+	"maelraft/internal/bench/result/subject"
 	"maelraft/internal/short"
 )
 
-func isAboutRaft(c report.Cause) bool { return c.Subject.Kind == subject.Raft }
+func isAboutRaft(c result.Cause) bool { return c.Subject.Kind == subject.Raft }
 
 func TestDoubleVoteIsInvalidWithoutAFlag(t *testing.T) {
 	for quirks, want := range map[bool]checker.Verdict{false: checker.Invalid, true: checker.Valid} {

@@ -13,9 +13,9 @@ import (
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/cluster/process"
 	"maelraft/internal/bench/options"
+	"maelraft/internal/bench/result/resultfile"
 	"maelraft/internal/bench/series"
 	"maelraft/internal/bench/store"
-	"maelraft/internal/bench/store/resultfile"
 	"maelraft/internal/short"
 )
 

@@ -5,7 +5,8 @@ import (
 	"testing"
 
 	"maelraft/internal/bench/checker"
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/result"
+	"maelraft/internal/bench/summary"
 )
 
 func TestResultOfAChallengeNamesItsStaleness(t *testing.T) {
@@ -23,7 +24,7 @@ func TestResultOfAChallengeNamesItsStaleness(t *testing.T) {
 	} {
 		x := take(t, "4", toyOptions(t, 1), toys(t, using(launchSketch(c.node))), "--time-limit")
 		wantInAnswer(t, x.text, c.want)
-		page := readFile(t, x.results[0].Store, report.PageFile)
+		page := readFile(t, x.results[0].Store, result.PageFile)
 		if strings.Contains(x.text, note) != c.named ||
 			strings.Contains(page, note) != c.named {
 			t.Errorf("want the note in the answer and the report: %v\n%s", c.named, x.text)
@@ -35,7 +36,7 @@ func TestStaleFinalReadIsExplainedOnABusyMachine(t *testing.T) {
 	t.Parallel()
 	o := testWithPartitions(t, "4", toyOptions(t, 1), "--time-limit")
 	r, _ := mustRun(t, "stale", o, starveIn(finalPhase), using(launchSketch(plainRead)))
-	first := r.FirstFinding()
+	first := summary.FirstFinding(r.Result)
 	if r.Verdict != checker.Unknown || !strings.Contains(first.Advice, "seq-kv") {
 		t.Errorf("%s: %+v", r.Verdict, first)
 	}

@@ -15,7 +15,7 @@ import (
 	"maelraft/internal/bench/cluster/process"
 	"maelraft/internal/bench/cluster/protocol"
 	"maelraft/internal/bench/options"
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/result"
 )
 
 // omitNewlines makes the nodes answer init after a delay, and end no other line.
@@ -44,7 +44,7 @@ func TestUnfinishedReplyIsShown(t *testing.T) {
 			o := toyOptions(t, 1)
 			o.Workload, o.Added.AsMaelstrom = workload, maelstrom
 			r, text, err := run(t, "", o, omitNewlines(0))
-			page, _ := os.ReadFile(filepath.Join(r.Store, report.PageFile))
+			page, _ := os.ReadFile(filepath.Join(r.Store, result.PageFile))
 			if err == nil && !want.MatchString(fmt.Sprint(r.Stalls)) {
 				t.Errorf("%s, as Maelstrom %v: the stalls are %q", workload, maelstrom, r.Stalls)
 			}

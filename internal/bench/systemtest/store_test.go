@@ -11,8 +11,8 @@ import (
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/cluster/network"
 	"maelraft/internal/bench/judge"
+	"maelraft/internal/bench/result/resultfile"
 	"maelraft/internal/bench/store"
-	"maelraft/internal/bench/store/resultfile"
 )
 
 // atStart calls a function with the directory of the test, before the test writes to it.

@@ -22,10 +22,11 @@ import (
 	"maelraft/internal/bench/history"
 	"maelraft/internal/bench/judge"
 	"maelraft/internal/bench/options"
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/result"
+	"maelraft/internal/bench/result/resultfile"
 	"maelraft/internal/bench/series"
 	"maelraft/internal/bench/store"
-	"maelraft/internal/bench/store/resultfile"
+	"maelraft/internal/bench/terminal"
 	"maelraft/internal/short"
 )
 
@@ -126,7 +127,7 @@ func TestCrashes(t *testing.T) {
 				if !strings.Contains(text, "\nResult: NO VERDICT\n") {
 					t.Error(text)
 				}
-				if !strings.Contains(readFile(t, r.Store, report.PageFile), says) {
+				if !strings.Contains(readFile(t, r.Store, result.PageFile), says) {
 					t.Errorf("the page does not say %q", says)
 				}
 				if _, err := os.Stat(filepath.Join(r.Store, store.HistoryFile)); err != nil {
@@ -170,7 +171,7 @@ func TestPartitionedToy(t *testing.T) {
 func checkStore(t *testing.T, r Result) {
 	t.Helper()
 	var back struct {
-		report.Result
+		result.Result
 		Options Flags
 	}
 	decode(t, readFile(t, r.Store, resultfile.Name), &back)
@@ -213,7 +214,7 @@ func TestLeaderCut(t *testing.T) {
 	o := toyOptions(t, 2)
 	o.Nemesis, o.NemesisInterval, o.Quiet, o.WatchLeader = faults.LeaderCut, 0.2, true, "on"
 	r, text, err := run(t, "none", o)
-	if err != nil || r.Verdict != checker.Valid || text != report.LineValid+"\n" {
+	if err != nil || r.Verdict != checker.Valid || text != terminal.LineValid+"\n" {
 		t.Fatalf("%v %v %v", r.Verdict, r.Reasons, err)
 	}
 	if out := r.Figures.Outages; out.Cuts != 5 || out.LeaderKnown != 5 || out.LeaderLost != 5 ||
@@ -412,7 +413,7 @@ func checkFilesAgree(t *testing.T, r Result) {
 // checkReportFile verifies the report.html of a test and returns it.
 func checkReportFile(t *testing.T, r Result) string {
 	t.Helper()
-	text := readFile(t, r.Store, report.PageFile)
+	text := readFile(t, r.Store, result.PageFile)
 	_, rest, _ := strings.Cut(text, `<script type="application/json" id="data">`)
 	raw, _, _ := strings.Cut(rest, "</script>")
 	var d struct {
@@ -440,7 +441,7 @@ func TestReportOfInvalidToy(t *testing.T) {
 	checkMessagesFile(t, r)
 	text := checkReportFile(t, r)
 	if !strings.Contains(text, "a second time") || !strings.Contains(text,
-		"around the first violation") || !strings.Contains(out, report.PageFile) {
+		"around the first violation") || !strings.Contains(out, result.PageFile) {
 		t.Error("the page lacks the violation, or the output lacks the page's path")
 	}
 }

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/result"
 )
 
 // failThrice is a node of unique-ids. n0 fails its first three requests.
@@ -29,7 +29,7 @@ func TestPassCountsUnservedRequests(t *testing.T) {
 	node := using(launchSketch(failThrice))
 	r, text := mistake{node: failThrice}.run(t, "unique-ids")
 	wantInAnswer(t, text, "VALID\n  Served 97 of 100 ", ofOne, `"disk full"`)
-	if !strings.Contains(readFile(t, r.Store, report.PageFile), ofOne) {
+	if !strings.Contains(readFile(t, r.Store, result.PageFile), ofOne) {
 		t.Error("the report does not count them")
 	}
 	wantInAnswer(t, outputOfCheck(t, r.Store), "3 of 100 requests were not served; 2 got error 13")

@@ -6,7 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/result"
+	"maelraft/internal/bench/summary"
 )
 
 func TestPassSaysWhatItWithstood(t *testing.T) {
@@ -49,7 +50,7 @@ func TestPassSaysWhatItWithstood(t *testing.T) {
 			o.Workload, o.Rate, o.NemesisInterval = "g-counter", 50, 0.4
 			o.Concurrency = "50n" // so that some clients are free after a kill
 			r, text := mustRun(t, name, o.With(c.options), using(launchSketch(c.node)))
-			line := strings.Join(r.Faults.Notes(), "")
+			line := strings.Join(summary.FaultNotes(r.Faults), "")
 			if !regexp.MustCompile(c.want).MatchString(line) {
 				t.Errorf("%q does not match %s", line, c.want)
 			}
@@ -57,7 +58,7 @@ func TestPassSaysWhatItWithstood(t *testing.T) {
 			if line != "" {
 				wantInAnswer(t, text, "Served ", fmt.Sprintf(" %d requests.", r.Figures.Operations.Total))
 			}
-			if !strings.Contains(readFile(t, r.Store, report.PageFile), line) {
+			if !strings.Contains(readFile(t, r.Store, result.PageFile), line) {
 				t.Error("the report lacks the line")
 			}
 		})

@@ -14,7 +14,7 @@ import (
 
 	"maelraft/internal/base/jsonl"
 	"maelraft/internal/bench/history"
-	"maelraft/internal/bench/wording"
+	"maelraft/internal/bench/result/wording"
 )
 
 // RoundTrip sends the body of a request to a node and returns the body of the reply. It abstracts

@@ -1,6 +1,6 @@
 // Package workload defines the interface between the bench and a workload. Each subpackage is one
 // complete workload: its operations, messages, checks and explanations of anomalies. To add a
-// workload, copy the most similar subpackage. This package is for maelraft's own use.
+// workload, copy the most similar subpackage.
 package workload
 
 import (

@@ -1,5 +1,5 @@
 // Tests what a report opens on: on a laptop, a phone and a projector. In the package report,
-// page_findings_test.go describes the invalid runs, and player_projector_test.go the crowded ones.
+// findings_test.go describes the invalid runs, and player_projector_test.go the crowded ones.
 // lessons.test.js measures each lesson in the same way.
 
 import assert from 'node:assert/strict';

@@ -1,5 +1,4 @@
-// Package counters checks a replicated counter: its final value must be the sum of all adds. This
-// package is for maelraft's own use.
+// Package counters checks a replicated counter: its final value must be the sum of all adds.
 package counters
 
 import (

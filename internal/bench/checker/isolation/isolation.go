@@ -3,8 +3,7 @@
 // means that no serial order explains the reads, and the types of its edges determine which models
 // are violated. This is the method of Elle (Kingsbury and Alvaro, 2020), in time linear in the size
 // of the history. The strict check adds the models that are defined by what a transaction must see;
-// see visibility.go. It also orders more writes; see inference.go. This package is for maelraft's
-// own use.
+// see visibility.go. It also orders more writes; see inference.go.
 //
 // Transactions work on lists or on registers. Lists reveal more, because a read shows the order of
 // all earlier appends.

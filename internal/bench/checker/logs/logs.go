@@ -1,6 +1,5 @@
 // Package logs checks Kafka-style logs. Each key has a log, a send appends a message and returns
-// its offset, and polls must return the messages in order and without omissions. This package is
-// for maelraft's own use.
+// its offset, and polls must return the messages in order and without omissions.
 package logs
 
 import (

@@ -1,6 +1,5 @@
 // Package registers checks that reads, writes and compare-and-sets of registers are linearizable:
 // that they can be ordered so that each takes effect between its invocation and its completion.
-// This package is for maelraft's own use.
 package registers
 
 import (

@@ -8,7 +8,7 @@ import (
 
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/history"
-	"maelraft/internal/bench/wording"
+	"maelraft/internal/bench/result/wording"
 )
 
 // Names of figures, as in Maelstrom. The stable latency of an element is the time from when it was

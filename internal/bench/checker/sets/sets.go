@@ -1,5 +1,5 @@
 // Package sets checks grow-only sets: every node must eventually return every element that was
-// acknowledged, or that any read has returned. This package is for maelraft's own use.
+// acknowledged, or that any read has returned.
 package sets
 
 import (

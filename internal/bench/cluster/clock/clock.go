@@ -1,6 +1,6 @@
 // Package clock provides the bench's timing: a monotonic clock, precise sleeps, seeded random
 // streams that make a test repeatable, and a watchdog that detects pauses of the bench's own
-// process. This package is for maelraft's own use.
+// process.
 package clock
 
 import (

@@ -1,6 +1,5 @@
 // Package load runs a workload against a cluster in three phases: setup, load, and final operations
-// after all faults have healed. It records the history but does not check it. This package is for
-// maelraft's own use.
+// after all faults have healed. It records the history but does not check it.
 package load
 
 import (

@@ -1,5 +1,4 @@
-// Package members queries nodes for the cluster's membership and leader. This package is for
-// maelraft's own use.
+// Package members queries nodes for the cluster's membership and leader.
 package members
 
 import (

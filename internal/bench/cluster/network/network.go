@@ -1,5 +1,5 @@
 // Package network routes messages between nodes and clients as Maelstrom does, with delays and
-// faults, and records them in a journal. This package is for maelraft's own use.
+// faults, and records them in a journal.
 package network
 
 import (

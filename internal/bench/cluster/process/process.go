@@ -1,6 +1,5 @@
 // Package process runs node programs. It starts them, writes to their stdin, validates their
-// output, monitors their memory, and kills them together with their child processes. This package
-// is for maelraft's own use.
+// output, monitors their memory, and kills them together with their child processes.
 package process
 
 import (

@@ -1,5 +1,5 @@
 // Package protocol validates the lines that a node prints, and describes violations of Maelstrom's
-// protocol. This package is for maelraft's own use.
+// protocol.
 package protocol
 
 import (

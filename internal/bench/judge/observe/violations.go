@@ -7,7 +7,7 @@ import (
 
 	"maelraft/internal/bench/cluster/protocol"
 	"maelraft/internal/bench/history"
-	"maelraft/internal/bench/wording"
+	"maelraft/internal/bench/result/wording"
 )
 
 // maxViolations is how many violations of each rule are kept. The limit is per rule, so that a

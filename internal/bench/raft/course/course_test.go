@@ -8,18 +8,18 @@ import (
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/cluster/protocol"
 	"maelraft/internal/bench/figures"
-	"maelraft/internal/bench/report"
-	"maelraft/internal/bench/subject"
+	"maelraft/internal/bench/result"
+	"maelraft/internal/bench/result/subject"
 )
 
 // evidence returns the result of a test that has all that a stage needs.
-func evidence(s Stage) report.Result {
-	r := report.Result{Verdict: checker.Valid, Raft: &report.Raft{Messages: 100}}
+func evidence(s Stage) result.Result {
+	r := result.Result{Verdict: checker.Valid, Raft: &result.Raft{Messages: 100}}
 	for _, name := range slices.Concat(s.Rules, s.inherited()) {
-		r.Raft.Rules = append(r.Raft.Rules, report.RaftRule{Name: name, Checked: true})
+		r.Raft.Rules = append(r.Raft.Rules, result.RaftRule{Name: name, Checked: true})
 	}
 	for _, name := range s.Scenarios {
-		r.Scenarios = append(r.Scenarios, report.Scenario{Name: name, Reached: true})
+		r.Scenarios = append(r.Scenarios, result.Scenario{Name: name, Reached: true})
 	}
 	if s.Clients {
 		r.Figures.ByFunction = map[string]figures.Counts{"read": {OK: 1}, "write": {OK: 1}, "cas": {OK: 1}}
@@ -27,29 +27,29 @@ func evidence(s Stage) report.Result {
 	return r
 }
 
-func breaks(rule string) func(*report.Result) {
-	return func(r *report.Result) {
-		broken := report.RaftFinding{Rule: rule}
+func breaks(rule string) func(*result.Result) {
+	return func(r *result.Result) {
+		broken := result.RaftFinding{Rule: rule}
 		r.Raft.Findings = append(r.Raft.Findings, broken)
-		r.Findings = append(r.Findings, report.Finding{Raft: &broken, Advice: "keep " + rule})
+		r.Findings = append(r.Findings, result.Finding{Raft: &broken, Advice: "keep " + rule})
 	}
 }
 
 func TestStagePassesOnlyOnEvidence(t *testing.T) {
 	for _, c := range []struct {
 		stage  string
-		change func(*report.Result)
+		change func(*result.Result)
 		found  string // of the first failed check
 	}{
-		{"raft-election", func(r *report.Result) { r.Raft = nil }, "no message of Raft"},
-		{"raft-election", func(r *report.Result) { r.Scenarios[2].Reached, r.Scenarios[2].Why = false, "no leader" }, "not reached: no leader"},
-		{"raft-election", func(r *report.Result) { r.Scenarios = nil }, "not reached"},
-		{"raft-election", func(r *report.Result) { r.Raft.Rules[0].Checked, r.Raft.Rules[0].Why = false, "no term" }, "could not be checked: no term"},
-		{"raft-election", func(r *report.Result) { r.Raft.Rules = nil }, "could not be checked"},
-		{"raft-election", func(r *report.Result) { r.Raft.Note = "the journal is cut" }, "the journal is cut"},
-		{"raft-election", func(r *report.Result) { r.Verdict = checker.Unknown }, "unknown"},
+		{"raft-election", func(r *result.Result) { r.Raft = nil }, "no message of Raft"},
+		{"raft-election", func(r *result.Result) { r.Scenarios[2].Reached, r.Scenarios[2].Why = false, "no leader" }, "not reached: no leader"},
+		{"raft-election", func(r *result.Result) { r.Scenarios = nil }, "not reached"},
+		{"raft-election", func(r *result.Result) { r.Raft.Rules[0].Checked, r.Raft.Rules[0].Why = false, "no term" }, "could not be checked: no term"},
+		{"raft-election", func(r *result.Result) { r.Raft.Rules = nil }, "could not be checked"},
+		{"raft-election", func(r *result.Result) { r.Raft.Note = "the journal is cut" }, "the journal is cut"},
+		{"raft-election", func(r *result.Result) { r.Verdict = checker.Unknown }, "unknown"},
 		{"raft-safety", breaks("state-machine-safety"), "broken"},
-		{"raft-safety", func(r *report.Result) {
+		{"raft-safety", func(r *result.Result) {
 			r.Violations = []*protocol.Violation{{Why: "a read got write_ok"}}
 		}, "write_ok"},
 		{"raft-election", breaks("one-vote-per-term"), "broken"},
@@ -58,16 +58,16 @@ func TestStagePassesOnlyOnEvidence(t *testing.T) {
 		{"raft-safety", breaks("election-restriction"), "broken"},
 		{"raft-safety", breaks("acknowledged-entries-stay"), "broken"},
 		{"raft-replication", breaks("acknowledged-entries-stay"), "broken"},
-		{"raft-safety", func(r *report.Result) { delete(r.Figures.ByFunction, "write") }, "no write succeeded"},
-		{"raft-reads", func(r *report.Result) { r.Checked.Strict.Verdict = checker.Invalid }, "not linearizable"},
-		{"raft-reads", func(r *report.Result) { delete(r.Figures.ByFunction, "cas") }, "no cas succeeded"},
-		{"raft-replication", func(r *report.Result) {
+		{"raft-safety", func(r *result.Result) { delete(r.Figures.ByFunction, "write") }, "no write succeeded"},
+		{"raft-reads", func(r *result.Result) { r.Checked.Strict.Verdict = checker.Invalid }, "not linearizable"},
+		{"raft-reads", func(r *result.Result) { delete(r.Figures.ByFunction, "cas") }, "no cas succeeded"},
+		{"raft-replication", func(r *result.Result) {
 			r.Violations = []*protocol.Violation{
 				{Why: "it answered nothing", Asks: subject.AskAnswer},
 			}
 		}, "answered nothing"},
 		{"raft-replication", breaks("entries-carry-commands"), "broken"},
-		{"raft-replication", func(r *report.Result) {
+		{"raft-replication", func(r *result.Result) {
 			r.Violations = []*protocol.Violation{{Why: "it asked lin-kv", Asks: protocol.AskNoService}}
 		}, "it asked lin-kv"},
 	} {
@@ -85,7 +85,7 @@ func TestStagePassesOnlyOnEvidence(t *testing.T) {
 	}
 }
 
-func gradeBoth(s Stage, r report.Result) (g Checks) {
+func gradeBoth(s Stage, r result.Result) (g Checks) {
 	for _, test := range s.Tests() {
 		if g.Passed() {
 			g = append(g, s.Check(test, r, nil)...)
@@ -99,7 +99,7 @@ func TestSkippedScenario(t *testing.T) {
 	s := Find("raft-safety")[0]
 	for minNodes, want := range map[int]bool{5: true, 0: false} {
 		r := evidence(s)
-		r.Scenarios[2] = report.Scenario{Name: s.Scenarios[2], Skipped: true, MinNodes: minNodes}
+		r.Scenarios[2] = result.Scenario{Name: s.Scenarios[2], Skipped: true, MinNodes: minNodes}
 		if g := gradeBoth(s, r); g.Passed() != want {
 			t.Errorf("%d: %+v", minNodes, g)
 		}
@@ -143,7 +143,7 @@ func TestInvalidLoadShowsItsAnomaly(t *testing.T) {
 	r := evidence(s)
 	a := checker.Anomaly{Name: "nonlinearizable", Story: []string{"cas of key 3"}}
 	r.Checked.Strict.Add(a)
-	r.Findings = []report.Finding{{Anomaly: &a, Evidence: a.Story, Advice: "compare"}}
+	r.Findings = []result.Finding{{Anomaly: &a, Evidence: a.Story, Advice: "compare"}}
 	g := s.Check(Load, r, nil)
 	if !strings.Contains(g[0].Found, "cas of key 3") || s.Hints(g, r)[0] != "compare" {
 		t.Errorf("%+v", g)

@@ -8,8 +8,9 @@ import (
 
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/cluster/process"
-	"maelraft/internal/bench/report"
-	"maelraft/internal/bench/subject"
+	"maelraft/internal/bench/result"
+	"maelraft/internal/bench/result/subject"
+	"maelraft/internal/bench/summary"
 )
 
 // Check is the result for one requirement, as --json prints it. The challenges and the plain tests
@@ -65,9 +66,9 @@ func Blocked(by string) Checks {
 // Check lists every fault that the bench saw, whichever came first. It demands evidence for the
 // requirements only if the test ran its course: after a crash, a rejected line or an unreadable
 // message, a scenario that was not reached says nothing about the algorithm.
-func (s Stage) Check(t Test, r report.Result, failure error) Checks {
+func (s Stage) Check(t Test, r result.Result, failure error) Checks {
 	if r.Raft == nil {
-		r.Raft = &report.Raft{}
+		r.Raft = &result.Raft{}
 	}
 	obstacles := slices.Concat(
 		protocolChecks(r, false), failureChecks(failure, r), s.messageChecks(t, r))
@@ -88,20 +89,20 @@ func (s Stage) Check(t Test, r report.Result, failure error) Checks {
 	return checks
 }
 
-func hasRule(findings []report.RaftFinding, rule string) bool {
-	return slices.ContainsFunc(findings, func(f report.RaftFinding) bool { return f.Rule == rule })
+func hasRule(findings []result.RaftFinding, rule string) bool {
+	return slices.ContainsFunc(findings, func(f result.RaftFinding) bool { return f.Rule == rule })
 }
 
 // protocolChecks returns a failed check for each rule of the protocol that was violated: those
 // that Maelstrom tolerates (mild), or the others.
-func protocolChecks(r report.Result, mild bool) (checks []Check) {
+func protocolChecks(r result.Result, mild bool) (checks []Check) {
 	listed := map[string]bool{}
 	for _, v := range r.Violations {
 		if v.Mild != mild || listed[v.Asks] {
 			continue
 		}
 		listed[v.Asks] = true
-		f := findingFor(r, func(f report.Finding) bool { return f.Violation == v })
+		f := findingFor(r, func(f result.Finding) bool { return f.Violation == v })
 		checks = append(checks, Check{
 			Name: "protocol", Found: v.Error(), Subject: subject.OfViolation(v), hint: f.Advice,
 			separate: true, basic: !mild && r.Raft.Messages == 0,
@@ -112,13 +113,13 @@ func protocolChecks(r report.Result, mild bool) (checks []Check) {
 }
 
 // failureChecks returns a failed check for the error that ended a test early, if there is one.
-func failureChecks(failure error, r report.Result) []Check {
+func failureChecks(failure error, r result.Result) []Check {
 	if failure == nil {
 		return nil
 	}
 	c := Check{Name: "nodes", Found: failure.Error(), separate: true}
 	c.Subject.Kind = subject.Failure
-	c.hint = findingFor(r, func(f report.Finding) bool { return f.Subject.Is(c.Subject) }).Advice
+	c.hint = findingFor(r, func(f result.Finding) bool { return f.Subject.Is(c.Subject) }).Advice
 	if r.Busy != "" && process.MayBeSlow(failure) {
 		c.hint, c.unexplained = "Run the stage again: "+r.Busy+".", true
 	}
@@ -127,7 +128,7 @@ func failureChecks(failure error, r report.Result) []Check {
 
 // messageChecks returns a failed check if the bench could not read messages that the stage needs.
 // Scenarios that were not reached then get no hint, but a broken rule still does.
-func (s Stage) messageChecks(t Test, r report.Result) []Check {
+func (s Stage) messageChecks(t Test, r result.Result) []Check {
 	if t != Scenarios {
 		return nil
 	}
@@ -151,7 +152,7 @@ func (s Stage) messageChecks(t Test, r report.Result) []Check {
 
 // brokenRules returns a failed check for each rule that was broken and is not postponed.
 // Causes come before consequences.
-func (s Stage) brokenRules(t Test, r report.Result) (checks []Check) {
+func (s Stage) brokenRules(t Test, r result.Result) (checks []Check) {
 	skip := s.Postponed()
 	for _, f := range causesFirst(r) {
 		if slices.Contains(skip, f.Rule) {
@@ -173,9 +174,9 @@ func (s Stage) brokenRules(t Test, r report.Result) (checks []Check) {
 
 // causesFirst returns the violations of Raft's rules, beginning with the one that the test's
 // findings begin with.
-func causesFirst(r report.Result) []report.RaftFinding {
+func causesFirst(r result.Result) []result.RaftFinding {
 	all := r.Raft.CausesFirst()
-	first := findingFor(r, func(f report.Finding) bool { return f.Raft != nil })
+	first := findingFor(r, func(f result.Finding) bool { return f.Raft != nil })
 	if first.Raft != nil {
 		return slices.Insert(all, 0, *first.Raft)
 	}
@@ -183,7 +184,7 @@ func causesFirst(r report.Result) []report.RaftFinding {
 }
 
 // readingOf returns the check of the history that counts for the verdict.
-func readingOf(r report.Result) checker.Reading {
+func readingOf(r result.Result) checker.Reading {
 	if r.Quirks {
 		return r.Checked.Official
 	}
@@ -191,13 +192,13 @@ func readingOf(r report.Result) checker.Reading {
 }
 
 // historyChecks returns a failed check if the replies to the clients are not linearizable.
-func historyChecks(t Test, r report.Result) []Check {
+func historyChecks(t Test, r result.Result) []Check {
 	reading := readingOf(r)
 	if reading.Verdict != checker.Invalid {
 		return nil
 	}
 	found := "the replies are not linearizable"
-	f := findingFor(r, func(f report.Finding) bool { return f.Anomaly != nil })
+	f := findingFor(r, func(f result.Finding) bool { return f.Anomaly != nil })
 	if f.Anomaly != nil {
 		found += " (" + f.Name + ")"
 		if f.Kill != "" {
@@ -212,7 +213,7 @@ func historyChecks(t Test, r report.Result) []Check {
 // was not checked in full. Under faults, an unknown verdict passes: the faults may keep the nodes
 // from doing anything that the bench could check. It does not if it would be invalid but for a busy
 // machine.
-func verdictChecks(t Test, r report.Result) []Check {
+func verdictChecks(t Test, r result.Result) []Check {
 	switch {
 	case t == Faults && r.Verdict != checker.Invalid && !r.Excused:
 	case t != Faults && r.Raft.Note != "":
@@ -223,7 +224,7 @@ func verdictChecks(t Test, r report.Result) []Check {
 		if len(r.Reasons) > 0 {
 			found += ": " + r.Reasons[0]
 		}
-		first := r.FirstFinding()
+		first := summary.FirstFinding(r)
 		return []Check{{
 			Name: "verdict", Found: found, Subject: first.Subject, hint: first.Advice,
 			unexplained: r.Verdict != checker.Invalid,
@@ -234,9 +235,9 @@ func verdictChecks(t Test, r report.Result) []Check {
 
 // evidenceChecks returns the checks for the requirements that no finding has decided. Each needs
 // evidence: a scenario that was not reached, or a rule that could not be checked, fails the stage.
-func (s Stage) evidenceChecks(t Test, r report.Result) (checks []Check) {
+func (s Stage) evidenceChecks(t Test, r result.Result) (checks []Check) {
 	if t == Scenarios && r.Raft.Messages == 0 {
-		f := findingFor(r, func(f report.Finding) bool { return f.Scenario != nil })
+		f := findingFor(r, func(f result.Finding) bool { return f.Scenario != nil })
 		found := withEvidence("the bench saw no message of Raft", f)
 		return []Check{{
 			Name: "messages", Found: found, hint: generalAdvice(r), basic: true, sparse: true,
@@ -268,7 +269,7 @@ func (s Stage) evidenceChecks(t Test, r report.Result) (checks []Check) {
 }
 
 // ruleCheck returns the check for a rule without findings.
-func ruleCheck(name string, raft report.Raft) Check {
+func ruleCheck(name string, raft result.Raft) Check {
 	c := Check{
 		Name: "rule " + name, Found: "could not be checked", hint: hintUnchecked, unexplained: true,
 	}
@@ -284,7 +285,7 @@ func ruleCheck(name string, raft report.Raft) Check {
 	return c
 }
 
-func scenarioCheck(name string, r report.Result) Check {
+func scenarioCheck(name string, r result.Result) Check {
 	c := Check{Name: "scenario " + name, Found: "not reached", unexplained: true}
 	for _, s := range r.Scenarios {
 		switch {
@@ -295,7 +296,7 @@ func scenarioCheck(name string, r report.Result) Check {
 			c.Passed, c.Found = true, "skipped: "+s.Why
 		default:
 			c.Found, c.hint = c.Found+": "+s.Why, generalAdvice(r)
-			f := findingFor(r, func(f report.Finding) bool { return f.Scenario != nil })
+			f := findingFor(r, func(f result.Finding) bool { return f.Scenario != nil })
 			if f.Scenario != nil && f.Scenario.Name == name { // the later ones often repeat it
 				c.Found = withEvidence(c.Found, f)
 			}
@@ -308,7 +309,7 @@ func scenarioCheck(name string, r report.Result) Check {
 var mustSucceed = map[Test][]string{Scenarios: {"write", "read"}, Load: {"write", "read", "cas"}}
 
 // serviceCheck returns the check for a history without anomalies.
-func serviceCheck(t Test, r report.Result) Check {
+func serviceCheck(t Test, r result.Result) Check {
 	name, all := t.clientCheck(), r.Figures.Operations
 	for _, kind := range mustSucceed[t] {
 		counts := r.Figures.ByFunction[kind]

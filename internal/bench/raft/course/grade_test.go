@@ -10,14 +10,14 @@ import (
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/cluster/protocol"
 	"maelraft/internal/bench/figures"
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/result"
 )
 
 // A violation that Maelstrom tolerates fails a stage, but does not hide its other checks.
 func TestMildViolationComesLast(t *testing.T) {
 	t.Parallel()
-	g := stageOf("one-vote-per-term").Check(Scenarios, report.Result{
-		Violations: []*protocol.Violation{{Mild: true}}, Raft: &report.Raft{Messages: 1},
+	g := stageOf("one-vote-per-term").Check(Scenarios, result.Result{
+		Violations: []*protocol.Violation{{Mild: true}}, Raft: &result.Raft{Messages: 1},
 	}, nil)
 	at := slices.IndexFunc(g, func(c Check) bool { return c.Name == "protocol" && !c.Passed })
 	if at < 1 || at != len(g)-1 {
@@ -29,8 +29,8 @@ func TestMildViolationComesLast(t *testing.T) {
 func TestRejectedLinesWithoutRaftBlock(t *testing.T) {
 	t.Parallel()
 	for messages, want := range []bool{true, false} {
-		g := stageOf("one-vote-per-term").Check(Scenarios, report.Result{
-			Violations: []*protocol.Violation{{}}, Raft: &report.Raft{Messages: messages},
+		g := stageOf("one-vote-per-term").Check(Scenarios, result.Result{
+			Violations: []*protocol.Violation{{}}, Raft: &result.Raft{Messages: messages},
 		}, nil)
 		if g.Blocks() != want {
 			t.Errorf("%d messages: blocks: %v", messages, g.Blocks())
@@ -52,19 +52,19 @@ func failures(g Checks) string {
 // Each fault is listed with its hint in every test, whichever other faults the test has.
 func TestNoFaultHidesAnother(t *testing.T) {
 	t.Parallel()
-	violates := func(v protocol.Violation) func(*report.Result) {
-		return func(r *report.Result) {
+	violates := func(v protocol.Violation) func(*result.Result) {
+		return func(r *result.Result) {
 			r.Violations = append(r.Violations, &v)
-			r.Findings = append(r.Findings, report.Finding{Violation: &v, Advice: "mend " + v.Why})
+			r.Findings = append(r.Findings, result.Finding{Violation: &v, Advice: "mend " + v.Why})
 		}
 	}
 	var crash error
 	faults := []struct {
-		add         func(*report.Result)
+		add         func(*result.Result)
 		found, hint string
 	}{
 		{
-			func(*report.Result) { crash = errors.New("stderr: planted") },
+			func(*result.Result) { crash = errors.New("stderr: planted") },
 			"stderr: planted", "",
 		},
 		{
@@ -79,7 +79,7 @@ func TestNoFaultHidesAnother(t *testing.T) {
 		{breaks("election-restriction"), "rule election-restriction: broken", "keep election"},
 		{breaks("leader-completeness"), "rule leader-completeness: broken", ""},
 		{
-			func(r *report.Result) { r.Checked.Strict.Verdict = checker.Invalid },
+			func(r *result.Result) { r.Checked.Strict.Verdict = checker.Invalid },
 			"not linearizable", "",
 		},
 	}
@@ -122,7 +122,7 @@ func TestHintsFollowWhatTheBenchSaw(t *testing.T) {
 	} {
 		r := evidence(s)
 		r.Scenarios[0].Reached = false
-		r.Findings = []report.Finding{
+		r.Findings = []result.Finding{
 			{Scenario: &r.Scenarios[0], Evidence: []string{"n0 sent nothing"}, Advice: c.advice},
 		}
 		g := s.Check(Scenarios, r, c.failure)
@@ -136,11 +136,11 @@ func TestHintsFollowWhatTheBenchSaw(t *testing.T) {
 func TestUnreadableMessagesBlockWithoutBlame(t *testing.T) {
 	t.Parallel()
 	const message = `a message looks like a reply, and lacks term: {"type":"ballot"}`
-	for _, mark := range []func(*report.Result){
-		func(r *report.Result) {
+	for _, mark := range []func(*result.Result){
+		func(r *result.Result) {
 			r.Scenarios[0].Reached, r.Scenarios[0].Unreadable = false, message
 		},
-		func(r *report.Result) { r.Raft.Rules[0].Checked, r.Raft.Unreadable = false, message },
+		func(r *result.Result) { r.Raft.Rules[0].Checked, r.Raft.Unreadable = false, message },
 	} {
 		r := evidence(Stages[0])
 		mark(&r)
@@ -164,14 +164,14 @@ func TestUnreadableMessagesBlockWithoutBlame(t *testing.T) {
 func TestNoStagePassesWithoutReadableVotes(t *testing.T) {
 	t.Parallel()
 	const why, example = "no reply has voteGranted", "a message lacks vote_granted"
-	unchecked := report.RaftRule{Name: "elected-by-majority", Why: why}
+	unchecked := result.RaftRule{Name: "elected-by-majority", Why: why}
 	for _, s := range Stages {
 		for _, c := range []struct{ unreadable, found, hint string }{
 			{example, "messages: " + example, hintUnreadable},
 			{"", "rule elected-by-majority: could not be checked: " + why, hintUnchecked},
 		} {
 			r := evidence(s)
-			others := slices.DeleteFunc(r.Raft.Rules, func(rule report.RaftRule) bool {
+			others := slices.DeleteFunc(r.Raft.Rules, func(rule result.RaftRule) bool {
 				return rule.Name == unchecked.Name
 			})
 			r.Raft.Rules, r.Raft.Unreadable = append(others, unchecked), c.unreadable
@@ -186,7 +186,7 @@ func TestNoStagePassesWithoutReadableVotes(t *testing.T) {
 func TestFaultsJudgeSafetyOnly(t *testing.T) {
 	t.Parallel()
 	s := Find("raft-persistence")[0]
-	r := report.Result{Verdict: checker.Unknown, Raft: &report.Raft{Note: "the journal is cut"}}
+	r := result.Result{Verdict: checker.Unknown, Raft: &result.Raft{Note: "the journal is cut"}}
 	r.Figures.Operations = figures.Counts{Total: 100}
 	idle := s.Check(Faults, r, nil)
 	if !idle.Passed() || !strings.HasPrefix(idle[0].Found, "0 requests served") {
@@ -202,7 +202,7 @@ func TestFaultsJudgeSafetyOnly(t *testing.T) {
 func TestFailedHistoryNamesTheKill(t *testing.T) {
 	t.Parallel()
 	const kill = "Between these operations, the bench killed n0 at 2.000 s."
-	r := report.Result{Findings: []report.Finding{{Anomaly: &checker.Anomaly{}, Kill: kill}}}
+	r := result.Result{Findings: []result.Finding{{Anomaly: &checker.Anomaly{}, Kill: kill}}}
 	r.Checked.Strict.Verdict = checker.Invalid
 	if got := failures(historyChecks(Faults, r)); !strings.Contains(got, kill) {
 		t.Errorf("got %q", got)
@@ -211,7 +211,7 @@ func TestFailedHistoryNamesTheKill(t *testing.T) {
 
 func TestStallIsTheFirstHint(t *testing.T) {
 	t.Parallel()
-	s, r := stageOf("one-vote-per-term"), report.Result{Stalls: []string{"seen"}}
+	s, r := stageOf("one-vote-per-term"), result.Result{Stalls: []string{"seen"}}
 	if hints := s.Hints(s.Check(Scenarios, r, nil), r); len(hints) == 0 || hints[0] != "seen" {
 		t.Error(hints)
 	}
@@ -228,7 +228,7 @@ func TestBusyMachineExplainsATimeoutButNoCrash(t *testing.T) {
 		{context.DeadlineExceeded, "", 0},
 		{errors.New("n0 ended"), "busy", 0},
 	} {
-		g := Stages[0].Check(Scenarios, report.Result{Busy: c.busy}, c.failure)
+		g := Stages[0].Check(Scenarios, result.Result{Busy: c.busy}, c.failure)
 		if hints := Stages[0].Hints(g); len(hints) != c.hints {
 			t.Errorf("%+v: the hints are %q", c, hints)
 		}
@@ -239,7 +239,7 @@ func TestBusyMachineExplainsATimeoutButNoCrash(t *testing.T) {
 func TestExcusedTestUnderFaultsIsNoPass(t *testing.T) {
 	t.Parallel()
 	for _, excused := range []bool{false, true} {
-		r := report.Result{Verdict: checker.Unknown, Excused: excused, Raft: &report.Raft{}}
+		r := result.Result{Verdict: checker.Unknown, Excused: excused, Raft: &result.Raft{}}
 		checks := Checks(verdictChecks(Faults, r))
 		if checks.Passed() == excused || !checks.MayBeSlow() {
 			t.Errorf("excused: %v: %+v", excused, checks)

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/result"
 )
 
 // Advice about the nodes comes from package diagnosis, as part of a test's findings. The hints here
@@ -40,7 +40,7 @@ const (
 // node and the broken rules of later stages, which may be the cause of all else. It then says what
 // to do about a crash, each violation of the protocol, and the first other failed check. Rules of
 // later stages that may be broken only as a consequence come last.
-func (s Stage) Hints(checks Checks, results ...report.Result) (hints []string) {
+func (s Stage) Hints(checks Checks, results ...result.Result) (hints []string) {
 	if n := len(checks); n > 0 && checks[n-1].isSearchFinding() {
 		// The finding is the same on every machine, so it replaces the guesses at why evidence was
 		// lacking.
@@ -70,7 +70,7 @@ func (s Stage) Hints(checks Checks, results ...report.Result) (hints []string) {
 
 // laterRules returns the first finding of each postponed rule that the nodes have broken.
 // Those that may follow from a broken rule of the stage are consequences; the others are warnings.
-func (s Stage) laterRules(results []report.Result) (warnings, consequences []report.RaftFinding) {
+func (s Stage) laterRules(results []result.Result) (warnings, consequences []result.RaftFinding) {
 	for _, r := range results {
 		list := &warnings
 		for _, f := range r.Raft.CausesFirst() {
@@ -86,16 +86,16 @@ func (s Stage) laterRules(results []report.Result) (warnings, consequences []rep
 }
 
 // findingFor returns the first finding that matches, or the zero Finding.
-func findingFor(r report.Result, matches func(report.Finding) bool) report.Finding {
+func findingFor(r result.Result, matches func(result.Finding) bool) result.Finding {
 	if i := slices.IndexFunc(r.Findings, matches); i >= 0 {
 		return r.Findings[i]
 	}
-	return report.Finding{}
+	return result.Finding{}
 }
 
 // ruleHint returns the advice for a broken rule, or else the page that states the rule.
-func ruleHint(r report.Result, rule string) string {
-	f := findingFor(r, func(f report.Finding) bool { return f.Raft != nil && f.Raft.Rule == rule })
+func ruleHint(r result.Result, rule string) string {
+	f := findingFor(r, func(f result.Finding) bool { return f.Raft != nil && f.Raft.Rule == rule })
 	if f.Advice == "" {
 		return "The messages do not show the cause. The report has those that break the rule, " +
 			"and 'maelraft help " + rule + "' states it."
@@ -105,13 +105,13 @@ func ruleHint(r report.Result, rule string) string {
 
 // generalAdvice returns the first advice that is not about a rule, a line or an anomaly. It
 // explains why the nodes make no progress.
-func generalAdvice(r report.Result) string {
-	return findingFor(r, func(f report.Finding) bool {
+func generalAdvice(r result.Result) string {
+	return findingFor(r, func(f result.Finding) bool {
 		return f.Advice != "" && f.Raft == nil && f.Violation == nil && f.Anomaly == nil
 	}).Advice
 }
 
 // withEvidence returns a text with the evidence of a finding below it.
-func withEvidence(text string, f report.Finding) string {
+func withEvidence(text string, f result.Finding) string {
 	return strings.Join(append([]string{text}, f.Evidence...), "\n")
 }

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/result"
 )
 
 // Lesson is a scenario with explanations, for maelraft learn.
@@ -35,8 +35,8 @@ type Note struct {
 
 // Captions returns a caption for each note, given the outcome of a test. It returns an error
 // instead if the scenario was not reached, or if the step of a note did not happen.
-func (l Lesson) Captions(scenarios []report.Scenario) ([]report.Caption, error) {
-	i := slices.IndexFunc(scenarios, func(s report.Scenario) bool { return s.Name == l.Scenario })
+func (l Lesson) Captions(scenarios []result.Scenario) ([]result.Caption, error) {
+	i := slices.IndexFunc(scenarios, func(s result.Scenario) bool { return s.Name == l.Scenario })
 	if i < 0 {
 		return nil, fmt.Errorf("the scenario %s did not run", l.Scenario)
 	}
@@ -44,25 +44,25 @@ func (l Lesson) Captions(scenarios []report.Scenario) ([]report.Caption, error) 
 	if !s.Reached {
 		return nil, fmt.Errorf("the scenario %s was %s", s.Name, s.Outcome())
 	}
-	var captions []report.Caption
+	var captions []result.Caption
 	var at time.Duration
 	told := 0 // how many steps the captions so far cover
 	for _, note := range l.Notes {
-		i := slices.IndexFunc(s.Steps, func(step report.ScenarioStep) bool { return step.Key == note.Step })
+		i := slices.IndexFunc(s.Steps, func(step result.ScenarioStep) bool { return step.Key == note.Step })
 		if i < 0 {
 			return nil, fmt.Errorf("the scenario %s did not take its step %s", s.Name, note.Step)
 		}
 		at = max(at, s.Steps[i].At+note.Delay) // a delay must not change the order
 		text := s.Steps[i].Text + " " + note.Text + describeSplits(s.Steps[min(told, i+1):i+1])
 		told = max(told, i+1)
-		captions = append(captions, report.Caption{At: at, Text: text, Code: note.Code})
+		captions = append(captions, result.Caption{At: at, Text: text, Code: note.Code})
 	}
 	return captions, nil
 }
 
 // describeSplits returns a sentence about the split votes that preceded some steps, with a leading
 // space, or "". Without it, a caption's term would skip numbers for no visible reason.
-func describeSplits(steps []report.ScenarioStep) string {
+func describeSplits(steps []result.ScenarioStep) string {
 	var terms []string
 	for _, step := range steps {
 		for _, term := range step.SplitTerms {

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"maelraft/internal/base/printable"
-	"maelraft/internal/bench/figures"
+	"maelraft/internal/bench/result"
 )
 
 // Search is the check in virtual time. It follows a stage's Tests if the nodes support that.
@@ -48,13 +48,13 @@ type Searched struct {
 }
 
 // Unchecked lists what the search has not covered.
-func (s Searched) Unchecked() []figures.Unchecked {
+func (s Searched) Unchecked() []result.Unchecked {
 	if s.Unreached == 0 {
 		return nil
 	}
 	text := fmt.Sprintf("Not checked: %s, which the bench could not reach with these nodes.",
 		printable.Count(s.Unreached, "scripted situation", "scripted situations"))
-	return []figures.Unchecked{{Name: "search", Text: text}}
+	return []result.Unchecked{{Name: "search", Text: text}}
 }
 
 // SearchChecks returns the checks for a search without a finding. They claim only what it covered.

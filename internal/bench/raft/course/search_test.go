@@ -6,26 +6,26 @@ import (
 	"testing"
 
 	"maelraft/internal/bench/cluster/protocol"
-	"maelraft/internal/bench/report"
-	"maelraft/internal/bench/subject"
+	"maelraft/internal/bench/result"
+	"maelraft/internal/bench/result/subject"
 )
 
 func TestSearchFollowsAWaitInVainButNoFinding(t *testing.T) {
 	t.Parallel()
-	violates := func(asks string) func(*report.Result) {
-		return func(r *report.Result) { r.Violations = []*protocol.Violation{{Asks: asks}} }
+	violates := func(asks string) func(*result.Result) {
+		return func(r *result.Result) { r.Violations = []*protocol.Violation{{Asks: asks}} }
 	}
 	for name, c := range map[string]struct {
-		change func(*report.Result)
+		change func(*result.Result)
 		want   bool
 	}{
-		"passed":      {func(*report.Result) {}, true},
-		"not reached": {func(r *report.Result) { r.Scenarios = nil }, true},
-		"not served":  {func(r *report.Result) { r.Figures.ByFunction = nil }, true},
+		"passed":      {func(*result.Result) {}, true},
+		"not reached": {func(r *result.Result) { r.Scenarios = nil }, true},
+		"not served":  {func(r *result.Result) { r.Figures.ByFunction = nil }, true},
 		"no answer":   {violates(subject.AskAnswer), true},
 		"no JSON":     {violates(protocol.AskLine), false},
 		"broken rule": {breaks("log-matching"), false},
-		"no Raft":     {func(r *report.Result) { r.Raft = nil }, false},
+		"no Raft":     {func(r *result.Result) { r.Raft = nil }, false},
 	} {
 		s := Find("raft-replication")[0]
 		r := evidence(s)

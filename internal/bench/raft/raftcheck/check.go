@@ -30,7 +30,7 @@ import (
 	"maelraft/internal/bench/faults/faultplan"
 	"maelraft/internal/bench/history"
 	"maelraft/internal/bench/raft/raftmsg"
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/result"
 )
 
 // Cluster describes the nodes of a run.
@@ -61,7 +61,7 @@ func FirstWipe(h *history.History) *time.Duration {
 
 // Result is the outcome of a check.
 type Result struct {
-	report.Raft
+	result.Raft
 	// Inconclusive says why a run without findings still cannot be called a correct Raft.
 	Inconclusive []string
 	// Unchecked has the lack of each rule that was not checked, by the rule's name.
@@ -133,7 +133,7 @@ type checker struct {
 	counts     map[*rule]int
 	proven     map[*rule]int // counts only the violations that are in no doubt
 	seen       map[fault]bool
-	findings   []report.RaftFinding
+	findings   []result.RaftFinding
 	withdrawn  map[*rule]Lack // why the findings of a rule were withdrawn
 
 	refusesRivals bool // some node has refused a candidate in a term in which it had voted
@@ -284,7 +284,7 @@ func (c *checker) violatedUnless(
 	if !c.count(fault{r, nodeTerm{culprit, proof[0].Term}, d == certain}, how) {
 		return
 	}
-	finding := report.RaftFinding{
+	finding := result.RaftFinding{
 		Rule: r.name, Section: r.section, Text: fmt.Sprintf(format, args...), At: proof[0].time,
 		Nodes: []string{culprit}, Circumstance: how, Warning: string(d),
 	}
@@ -316,18 +316,18 @@ func (c *checker) count(f fault, how Circumstance) bool {
 		c.proven[f.rule]++
 		count = c.proven[f.rule]
 	}
-	isKnown := slices.ContainsFunc(c.findings, func(kept report.RaftFinding) bool {
+	isKnown := slices.ContainsFunc(c.findings, func(kept result.RaftFinding) bool {
 		return kept.Rule == f.rule.name && (how == Undecided || kept.Circumstance == how)
 	})
 	return count <= maxFindings || !isKnown
 }
 
 func (c *checker) result(note string) Result {
-	slices.SortStableFunc(c.findings, func(a, b report.RaftFinding) int {
+	slices.SortStableFunc(c.findings, func(a, b result.RaftFinding) int {
 		return cmp.Compare(a.At, b.At)
 	})
 	c.reviseCircumstances()
-	r := Result{Unchecked: map[string]Lack{}, Raft: report.Raft{
+	r := Result{Unchecked: map[string]Lack{}, Raft: result.Raft{
 		Messages: c.messages, Findings: c.findings, Note: note, Unreadable: c.unreadable,
 	}}
 	if note != "" {
@@ -336,7 +336,7 @@ func (c *checker) result(note string) Result {
 	for _, rule := range rules {
 		lack := cmp.Or(c.withdrawn[rule], c.lackOf(rule))
 		why := lack.String()
-		r.Rules = append(r.Rules, report.RaftRule{
+		r.Rules = append(r.Rules, result.RaftRule{
 			Name: rule.name, Section: rule.section, Statement: rule.statement,
 			Checked: why == "", Why: why, Violations: c.counts[rule],
 		})
@@ -362,7 +362,7 @@ func CheckDir(dir string, cluster Cluster) (Result, error) {
 }
 
 // Rules returns the rules that the bench checks. Even the result for no messages lists them.
-func Rules() []report.RaftRule {
+func Rules() []result.RaftRule {
 	found, _ := Check(strings.NewReader(""), Cluster{}) // reading cannot fail
 	return found.Rules
 }

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"maelraft/internal/bench/raft/raftmsg"
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/result"
 )
 
 // describe returns one line about a message, with Figure 2's names for its fields.
@@ -59,7 +59,7 @@ func describeEntries(m *message) string {
 }
 
 // promiseOf names a message that its sender had to remember after a restart.
-func promiseOf(m *message) report.Promise {
+func promiseOf(m *message) result.Promise {
 	what := fmt.Sprint(m.Kind)
 	switch {
 	case m.Granted:
@@ -69,5 +69,5 @@ func promiseOf(m *message) report.Promise {
 	}
 	text := fmt.Sprintf("%s sent %s to %s at %.3f s, in term %d",
 		m.From, what, m.To, m.time.Seconds(), m.Term)
-	return report.Promise{At: m.time, Text: text}
+	return result.Promise{At: m.time, Text: text}
 }

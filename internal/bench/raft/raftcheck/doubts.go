@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"maelraft/internal/bench/raft/raftmsg"
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/result"
 )
 
 // The rules describe the Raft of the paper, on stable storage. A correct program may be something
@@ -108,7 +108,7 @@ func (c *checker) dropWarnings() {
 			continue // its findings have been withdrawn
 		}
 		c.counts[r] = count
-		c.findings = slices.DeleteFunc(c.findings, func(f report.RaftFinding) bool {
+		c.findings = slices.DeleteFunc(c.findings, func(f result.RaftFinding) bool {
 			return f.Rule == r.name && f.Warning != ""
 		})
 	}

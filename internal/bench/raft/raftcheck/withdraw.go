@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"maelraft/internal/bench/raft/raftmsg"
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/result"
 )
 
 // A finding may rest on a reading of the messages that the run does not confirm. This file
@@ -17,7 +17,7 @@ func (c *checker) withdraw(r *rule, why Lack) bool {
 		return false
 	}
 	c.counts[r], c.withdrawn[r] = 0, why
-	c.findings = slices.DeleteFunc(c.findings, func(f report.RaftFinding) bool {
+	c.findings = slices.DeleteFunc(c.findings, func(f result.RaftFinding) bool {
 		return f.Rule == r.name
 	})
 	return true

@@ -7,7 +7,7 @@ import (
 
 	"maelraft/internal/bench/cluster/network"
 	"maelraft/internal/bench/raft/raftmsg"
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/result"
 )
 
 // ongoing is the end of a cut that has not ended.
@@ -16,7 +16,7 @@ const ongoing = time.Duration(math.MaxInt64)
 // cuts records when the rules let no message pass on a link.
 type cuts struct {
 	nodes []string
-	all   []report.ScenarioCut
+	all   []result.ScenarioCut
 }
 
 // update starts and ends cuts after a change of the rules.
@@ -32,12 +32,12 @@ func (c *cuts) update(rules []*Rule, now time.Duration) {
 
 // set records the state of a link. A cut that ended at this very moment continues.
 func (c *cuts) set(src, dest string, cut bool, now time.Duration) {
-	i := slices.IndexFunc(c.all, func(c report.ScenarioCut) bool {
+	i := slices.IndexFunc(c.all, func(c result.ScenarioCut) bool {
 		return c.Src == src && c.Dest == dest && c.To >= now
 	})
 	switch {
 	case cut && i < 0:
-		c.all = append(c.all, report.ScenarioCut{Src: src, Dest: dest, From: now, To: ongoing})
+		c.all = append(c.all, result.ScenarioCut{Src: src, Dest: dest, From: now, To: ongoing})
 	case cut:
 		c.all[i].To = ongoing
 	case i >= 0:
@@ -46,12 +46,12 @@ func (c *cuts) set(src, dest string, cut bool, now time.Duration) {
 }
 
 // takeCuts returns the cuts so far that lasted any time, and forgets them.
-func (t *traffic) takeCuts() []report.ScenarioCut {
+func (t *traffic) takeCuts() []result.ScenarioCut {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	all := t.cuts.all
 	t.cuts.all = nil
-	return slices.DeleteFunc(all, func(c report.ScenarioCut) bool { return c.From == c.To })
+	return slices.DeleteFunc(all, func(c result.ScenarioCut) bool { return c.From == c.To })
 }
 
 // probeKinds are the kinds of messages that rules tell apart. 0 is any that is not Raft's.

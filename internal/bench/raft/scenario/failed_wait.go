@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/result"
 )
 
 // failedWait is a wait that has exceeded its limit. Package diagnosis looks at the messages of its
@@ -22,6 +22,6 @@ func (s *Script) recordFailedWait(name string, length time.Duration) {
 	s.failed = failedWait{slices.DeleteFunc(strings.Fields(name), isOther), now - length, now}
 }
 
-func (w failedWait) describe(r *report.Scenario) {
+func (w failedWait) describe(r *result.Scenario) {
 	r.Awaited, r.WaitFrom, r.WaitTo = w.nodes, w.from, w.to
 }

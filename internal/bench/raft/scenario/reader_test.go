@@ -9,7 +9,7 @@ import (
 
 	"maelraft/internal/bench/cluster/clock"
 	"maelraft/internal/bench/cluster/protocol"
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/result"
 )
 
 // deafClient is a Client that no node serves.
@@ -20,7 +20,7 @@ func (deafClient) Read(string, int) bool       { return false }
 
 // playAgainst runs a scenario on nodes whose timer calls tick, and returns how long that took.
 func playAgainst(t *testing.T, period time.Duration, client Client, tick func(*fakeCluster, int),
-) (r report.Scenario, took time.Duration) {
+) (r result.Scenario, took time.Duration) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		c, now := &fakeCluster{}, clock.New().Now
@@ -31,7 +31,7 @@ func playAgainst(t *testing.T, period time.Duration, client Client, tick func(*f
 		}()
 		r = Run(t.Context(), Config{
 			Nodes: protocol.Names(3), Network: c, Client: client, Now: now, Limit: time.Hour,
-			Done: func(report.Scenario) {},
+			Done: func(result.Scenario) {},
 		}, []Scenario{election})[0]
 		took = now()
 	})

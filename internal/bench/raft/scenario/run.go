@@ -8,7 +8,7 @@ import (
 
 	"maelraft/internal/bench/cluster/clock"
 	"maelraft/internal/bench/raft/raftmsg"
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/result"
 )
 
 const (
@@ -49,7 +49,7 @@ type Config struct {
 	// The nodes must then answer every request.
 	Pause time.Duration
 	// Done is called with the outcome of each attempt.
-	Done func(report.Scenario)
+	Done func(result.Scenario)
 	// Waiting, if not nil, is told what a long wait is for, and its limit.
 	Waiting func(what string, limit time.Duration)
 }
@@ -58,7 +58,7 @@ var errTimeLimit = errors.New("the test reached its --time-limit")
 
 // Run plays the scenarios in order, and returns their outcomes. It then retries those that were not
 // reached, so that they do not take the time of the others. It leaves the cluster healed.
-func Run(ctx context.Context, cfg Config, scenarios []Scenario) []report.Scenario {
+func Run(ctx context.Context, cfg Config, scenarios []Scenario) []result.Scenario {
 	ctx, cancel := context.WithTimeoutCause(ctx, cfg.Limit, errTimeLimit)
 	defer cancel()
 	s := newScript(ctx, cfg)
@@ -67,10 +67,10 @@ func Run(ctx context.Context, cfg Config, scenarios []Scenario) []report.Scenari
 	defer s.calls.Wait()
 	defer cfg.Network.SetFilter(nil)
 
-	results := make([]report.Scenario, len(scenarios))
+	results := make([]result.Scenario, len(scenarios))
 	obstacle := s.try((*Script).awaitCluster)
 	for i, sc := range scenarios {
-		results[i] = report.Scenario{Name: sc.Name, Rule: sc.Rule, Section: sc.Section, Why: obstacle}
+		results[i] = result.Scenario{Name: sc.Name, Rule: sc.Rule, Section: sc.Section, Why: obstacle}
 		s.failed.describe(&results[i])
 		if why, minNodes := cfg.lacks(sc); why != "" {
 			results[i].Skipped, results[i].Why, results[i].MinNodes = true, why, minNodes
@@ -95,7 +95,7 @@ func Run(ctx context.Context, cfg Config, scenarios []Scenario) []report.Scenari
 
 // blameUnreadable replaces the reasons of the scenarios that were not reached, if the bench could
 // not read the nodes. What a script waited for may then well have happened.
-func blameUnreadable(results []report.Scenario, why string) {
+func blameUnreadable(results []result.Scenario, why string) {
 	for i := range results {
 		if r := &results[i]; why != "" && !r.Reached && !r.Skipped {
 			r.Why, r.Unreadable = why, why
@@ -160,7 +160,7 @@ func (s *Script) awaitFirstLeader() {
 
 // attempt plays a scenario once, and lets the cluster recover. If it does not, attempt returns why
 // no further scenario can run.
-func (s *Script) attempt(sc Scenario, r *report.Scenario) (obstacle string) {
+func (s *Script) attempt(sc Scenario, r *result.Scenario) (obstacle string) {
 	s.forget()
 	s.key++
 	s.result, s.roles, s.toldTerms = r, map[string][]string{}, map[int64]bool{}

@@ -14,7 +14,7 @@ import (
 	"maelraft/internal/bench/cluster/clock"
 	"maelraft/internal/bench/cluster/network"
 	"maelraft/internal/bench/cluster/protocol"
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/result"
 )
 
 // fakeCluster is a Network in which n0 sends a heartbeat every 100 ms, and the others reply.
@@ -62,7 +62,7 @@ func (c *fakeCluster) beat(ctx context.Context) {
 }
 
 // play runs scripts as scenarios, in virtual time.
-func play(t *testing.T, c *fakeCluster, scripts ...func(*Script)) (results []report.Scenario) {
+func play(t *testing.T, c *fakeCluster, scripts ...func(*Script)) (results []result.Scenario) {
 	t.Helper()
 	var scenarios []Scenario
 	for _, script := range scripts {
@@ -72,7 +72,7 @@ func play(t *testing.T, c *fakeCluster, scripts ...func(*Script)) (results []rep
 		go c.beat(t.Context())
 		results = Run(t.Context(), Config{
 			Nodes: protocol.Names(3), Network: c, Kill: c.kill, Now: clock.New().Now, Limit: time.Hour,
-			Done: func(report.Scenario) {}, Pause: c.pause,
+			Done: func(result.Scenario) {}, Pause: c.pause,
 		}, scenarios)
 	})
 	return results

@@ -13,7 +13,7 @@ import (
 
 	"maelraft/internal/base/printable"
 	"maelraft/internal/bench/cluster/members"
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/result"
 )
 
 // Time limits of the waits, in election timeouts. Each also gets slack.
@@ -47,7 +47,7 @@ type Script struct {
 	failed failedWait // of the part that was tried last
 
 	// Of the current attempt:
-	result *report.Scenario
+	result *result.Scenario
 	roles  map[string][]string
 	// toldTerms are the terms with several candidates that the steps so far account for.
 	toldTerms map[int64]bool
@@ -87,7 +87,7 @@ func (s *Script) Step(key, format string, args ...any) {
 		}
 	}
 	at := s.pauseForStep()
-	s.result.Steps = append(s.result.Steps, report.ScenarioStep{
+	s.result.Steps = append(s.result.Steps, result.ScenarioStep{
 		Key: key, At: at, Roles: maps.Clone(s.roles), Text: fmt.Sprintf(format, args...),
 		SplitTerms: s.newSplitTerms(),
 	})

@@ -16,7 +16,7 @@ import (
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/cluster/network"
 	"maelraft/internal/bench/options"
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/result"
 	"maelraft/internal/bench/run/inprocess"
 	"maelraft/internal/bench/series"
 	"maelraft/internal/bench/store"
@@ -79,7 +79,7 @@ func TestOwnNode(t *testing.T) {
 // Our node has pre-vote, sticky votes, check-quorum and relays.
 func TestScenariosAreReachedWithOwnNode(t *testing.T) {
 	short.Skip(t, "the nodes sync their files")
-	byTime := func(a, b report.ScenarioStep) int { return int(a.At - b.At) }
+	byTime := func(a, b result.ScenarioStep) int { return int(a.At - b.At) }
 	for _, nodes := range []int{3, 4, 5, 6} {
 		for seed := range *scenarioSeeds {
 			t.Run(fmt.Sprintf("%d nodes/seed %d", nodes, seed+1), func(t *testing.T) {
@@ -148,7 +148,7 @@ func checkOutputSaysValid(t *testing.T, text string, r store.Result) {
 	var stored struct {
 		Verdict checker.Verdict
 		Reasons []string
-		Causes  report.Causes
+		Causes  result.Causes
 	}
 	results, err := os.ReadFile(filepath.Join(r.Store, "results.json"))
 	if err := errors.Join(err, json.Unmarshal(results, &stored)); err != nil {
@@ -158,7 +158,7 @@ func checkOutputSaysValid(t *testing.T, text string, r store.Result) {
 		!slices.Equal(stored.Reasons, stored.Causes.Reasons(r.Quirks)) {
 		t.Errorf("results.json has %+v", stored)
 	}
-	page, err := os.ReadFile(filepath.Join(r.Store, report.PageFile))
+	page, err := os.ReadFile(filepath.Join(r.Store, result.PageFile))
 	_, header, valid := strings.Cut(string(page), `<header class="verdict valid"`)
 	header, _, _ = strings.Cut(header, "</header>")
 	if !valid || strings.Contains(header, `class="first"`) || strings.Contains(header, "Passed by") {

@@ -15,10 +15,11 @@ import (
 	"maelraft/internal/bench"
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/options"
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/result"
 	"maelraft/internal/bench/run/inprocess"
 	"maelraft/internal/bench/series"
 	"maelraft/internal/bench/store"
+	"maelraft/internal/bench/summary"
 	"maelraft/internal/short"
 	"maelraft/internal/testseed"
 )
@@ -88,7 +89,7 @@ func TestOwnNodeKeepsMaxOutage(t *testing.T) {
 					"--rate %d --node-count %d --time-limit %d", seed, rate, d.nodes, seconds))
 				t.Logf("the longest outage lasted %.0f ms", r.Figures.LongestOutage.MS())
 				// A plan may name the leader while it allows none.
-				isFound := func(c report.Cause) bool {
+				isFound := func(c result.Cause) bool {
 					return c.Strict != checker.Valid && c.Subject.Name != "missed-fault"
 				}
 				if slices.ContainsFunc(r.Causes, isFound) {
@@ -178,7 +179,8 @@ func TestPlanWithoutAMajorityIsUnknown(t *testing.T) {
 			r, text := playPlan(t, "0s end partition n0 | n1 | n2",
 				"--node-count 3 --concurrency 8n --time-limit 1 --seed 2 -w "+workload)
 			if r.Verdict != checker.Unknown ||
-				!strings.Contains(r.FirstFinding().Text, "the plan may have prevented that") {
+				!strings.Contains(summary.FirstFinding(r.Result).Text,
+					"the plan may have prevented that") {
 				t.Error(text)
 			}
 		})

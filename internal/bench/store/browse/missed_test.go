@@ -4,7 +4,7 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"maelraft/internal/bench/store/resultfile"
+	"maelraft/internal/bench/result/resultfile"
 )
 
 func TestMissedTargetDecidesVerdict(t *testing.T) {

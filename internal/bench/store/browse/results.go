@@ -13,7 +13,7 @@ import (
 
 	"maelraft/internal/base/printable"
 	"maelraft/internal/bench/checker"
-	"maelraft/internal/bench/store/resultfile"
+	"maelraft/internal/bench/result/resultfile"
 )
 
 const (

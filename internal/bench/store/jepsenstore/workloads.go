@@ -15,7 +15,7 @@ import (
 	"maelraft/internal/bench/checker/registers"
 	"maelraft/internal/bench/checker/sets"
 	"maelraft/internal/bench/history"
-	"maelraft/internal/bench/wording"
+	"maelraft/internal/bench/result/wording"
 )
 
 // findings holds what the :workload part of the results is made from.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/terminal"
 	"maelraft/internal/bench/virtual"
 )
 
@@ -19,7 +19,7 @@ func (r *Run) isExact() bool { return slices.Equal(r.played, r.schedule.Actions)
 
 // sayChanges compares a replay with the run that its schedule was made from. rulesHeld means that
 // the actions that were played gave a conclusive result without a finding.
-func sayChanges(out *report.Printer, r *Run, rulesHeld bool) {
+func sayChanges(out *terminal.Printer, r *Run, rulesHeld bool) {
 	out.Say("")
 	sayDeviations(out, r)
 	switch rule, f := r.schedule.Rule, r.finding(); {
@@ -58,7 +58,7 @@ func describeChange(s virtual.Schedule) string {
 }
 
 // sayDeviations names the actions that were not played as written.
-func sayDeviations(out *report.Printer, r *Run) {
+func sayDeviations(out *terminal.Printer, r *Run) {
 	if r.isExact() {
 		if len(r.schedule.Actions) > 0 {
 			out.Say("Every action was played.")
@@ -92,7 +92,7 @@ func sayDeviations(out *report.Printer, r *Run) {
 	}
 }
 
-func sayActions(out *report.Printer, actions []string, total int, what string) {
+func sayActions(out *terminal.Printer, actions []string, total int, what string) {
 	if len(actions) == 0 {
 		return
 	}

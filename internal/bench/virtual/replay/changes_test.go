@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/terminal"
 	"maelraft/internal/bench/virtual"
 )
 
@@ -29,7 +29,7 @@ func TestOnlyTheStoredScheduleShowsThatAFindingIsGone(t *testing.T) {
 		}
 		var b strings.Builder
 		r := &Run{schedule: schedule, cluster: &virtual.Cluster{}}
-		sayChanges(report.NewPrinter(&b, false), r, true)
+		sayChanges(terminal.NewPrinter(&b, false), r, true)
 		if !strings.Contains(b.String(), c.want) {
 			t.Errorf("%s: want %q, got %s", c.file, c.want, &b)
 		}

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"maelraft/internal/bench/checker/registers"
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/result"
 	"maelraft/internal/bench/virtual/story"
 )
 
@@ -29,7 +29,7 @@ func (r *Run) clocks() string { return story.Clocks(r.schedule.Drift, r.cluster.
 
 // adviseOnDrift replaces the advice on a history that is linearizable without the drift. The usual
 // advice on a stale read would say that every lease is a mistake.
-func (r *Run) adviseOnDrift(findings []report.Finding) {
+func (r *Run) adviseOnDrift(findings []result.Finding) {
 	if !r.needs.Drift || !r.finding().IsAnomaly() {
 		return
 	}

@@ -3,8 +3,8 @@ package replay
 import (
 	"testing"
 
-	"maelraft/internal/bench/report"
-	"maelraft/internal/bench/subject"
+	"maelraft/internal/bench/result"
+	"maelraft/internal/bench/result/subject"
 	"maelraft/internal/bench/virtual"
 )
 
@@ -13,7 +13,7 @@ func TestOnlyFindingsOfVirtualTimeBringTheirOwnAdvice(t *testing.T) {
 	r := &Run{checked: virtual.Result{Findings: []virtual.Finding{
 		{Rule: virtual.RuleNoLeader, Advice: "Randomize."}, {Rule: rule, Advice: "Unused."},
 	}}}
-	findings := []report.Finding{
+	findings := []result.Finding{
 		{Subject: subject.Of(subject.Stall, virtual.RuleNoLeader)},
 		{Subject: subject.Of(subject.Raft, rule), Advice: "Save the vote."},
 	}

@@ -6,14 +6,14 @@ import (
 
 	"maelraft/internal/bench/cluster/protocol"
 	"maelraft/internal/bench/raft/raftmsg"
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/terminal"
 	"maelraft/internal/bench/virtual"
 )
 
 // Assess prints how the replay of a stored schedule differs from the original, and returns the
 // reasons why it is inconclusive. Unless the nodes are debugged, a pass must be repeatable.
 func (r *Run) Assess(
-	ctx context.Context, program virtual.Config, isDebugged bool, out *report.Printer,
+	ctx context.Context, program virtual.Config, isDebugged bool, out *terminal.Printer,
 ) (inconclusive []string, err error) {
 	if r.finding() == nil {
 		if inconclusive, err = whyInconclusive(ctx, program, r); err != nil {

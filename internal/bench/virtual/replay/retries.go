@@ -8,7 +8,7 @@ import (
 
 	"maelraft/internal/bench/checker/registers"
 	"maelraft/internal/bench/history"
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/result"
 	"maelraft/internal/bench/virtual"
 )
 
@@ -21,7 +21,7 @@ const adviceRetry = "A node repeated a request for this key, which must take eff
 // adviseOnRetries advises on a history that is not linearizable at the key of a repeated request.
 // Any bug can show in a run with a retry, so other advice gives way only if the logs have a
 // duplicate.
-func (r *Run) adviseOnRetries(findings []report.Finding) {
+func (r *Run) adviseOnRetries(findings []result.Finding) {
 	if len(r.checked.Raft.Findings) > 0 {
 		return
 	}

@@ -22,8 +22,9 @@ import (
 	"maelraft/internal/bench/options"
 	"maelraft/internal/bench/options/shell"
 	"maelraft/internal/bench/raft/raftmsg"
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/result"
 	"maelraft/internal/bench/store"
+	"maelraft/internal/bench/terminal"
 	"maelraft/internal/bench/virtual"
 	"maelraft/internal/bench/virtual/needs"
 	"maelraft/internal/bench/virtual/search"
@@ -155,7 +156,7 @@ func (r *Run) finding() *virtual.Finding {
 // Judge returns the result of the run. A postponed rule does not count, and each reason in
 // inconclusive makes the verdict unknown.
 func (r *Run) Judge(seed uint64, postponed, inconclusive []string) store.Result {
-	result := report.Result{Workload: options.LinKV, Seed: seed, Figures: r.facts().Measure()}
+	result := result.Result{Workload: options.LinKV, Seed: seed, Figures: r.facts().Measure()}
 	played := judge.Played{
 		History: r.cluster.History(), Result: r.checked,
 		Postponed: postponed, Inconclusive: inconclusive,
@@ -169,7 +170,7 @@ func (r *Run) Judge(seed uint64, postponed, inconclusive []string) store.Result 
 }
 
 // describeOwn completes the findings that only virtual time has, which bring their own advice.
-func (r *Run) describeOwn(findings []report.Finding) {
+func (r *Run) describeOwn(findings []result.Finding) {
 	for _, own := range r.checked.Findings {
 		about, isOwn := judge.VirtualSubject(own)
 		for i := range findings {
@@ -233,24 +234,24 @@ func killPhase(id int, at time.Duration, nodes []string) faults.Phase {
 // Store writes the run into a new directory under root, and completes its result. origin says
 // where the schedule comes from. It warns on stderr of whatever it cannot write, and returns
 // an error if the run cannot be played again.
-func (r *Run) Store(root string, result *store.Result, origin string) error {
+func (r *Run) Store(root string, judged *store.Result, origin string) error {
 	dir, err := store.Create(root, options.LinKV)
 	if err == nil {
 		err = os.WriteFile(dir.File(ScheduleFile), r.schedule.Encode(), 0o644)
 	} else {
 		dir = &store.Dir{}
 	}
-	defer dir.Warn(report.NewPrinter(os.Stderr, false))
+	defer dir.Warn(terminal.NewPrinter(os.Stderr, false))
 	if err != nil {
 		dir.Record("the run", err)
 		return err
 	}
-	result.Store, result.Options = dir.Path, options.Default().With(options.Flags{
+	judged.Store, judged.Options = dir.Path, options.Default().With(options.Flags{
 		Bin: r.program.Bin, NodeArgs: r.program.Args, DataFlag: r.program.DataFlag, Store: root,
 		NodeCount: r.schedule.Nodes, Raft: true, RaftNames: r.program.Names.String(),
-		Seed: result.Seed,
+		Seed: judged.Seed,
 	})
-	result.Command = Command("maelraft replay "+shell.Path(dir.Path), r.program)
+	judged.Command = Command("maelraft replay "+shell.Path(dir.Path), r.program)
 	var history bytes.Buffer
 	dir.Record(store.HistoryFile, r.cluster.WriteHistory(&history))
 	dir.Record(store.LogsDir, os.Mkdir(dir.File(store.LogsDir), 0o755))
@@ -263,9 +264,9 @@ func (r *Run) Store(root string, result *store.Result, origin string) error {
 	for name, text := range files {
 		dir.Write(name, text)
 	}
-	page := report.Story{
-		Facts: r.facts(), Result: result.Result, Command: result.Command,
-		Challenge: result.Challenge, Virtual: true, Captions: r.captions(),
+	page := result.Story{
+		Facts: r.facts(), Result: judged.Result, Command: judged.Command,
+		Challenge: judged.Challenge, Virtual: true, Captions: r.captions(),
 		Needs: r.needs.String(),
 		Conditions: []string{
 			"schedule " + printable.Line(origin),
@@ -276,7 +277,7 @@ func (r *Run) Store(root string, result *store.Result, origin string) error {
 	if clocks := r.clocks(); clocks != "" {
 		page.Conditions = append(page.Conditions, "drift    "+clocks)
 	}
-	dir.WriteResult(page, &result.Result, result)
+	dir.WriteResult(page, &judged.Result, judged)
 	return nil
 }
 

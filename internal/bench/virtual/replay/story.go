@@ -9,7 +9,7 @@ import (
 	"maelraft/internal/base/printable"
 	"maelraft/internal/bench/cluster/stderr"
 	"maelraft/internal/bench/raft/raftmsg"
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/result"
 	"maelraft/internal/bench/virtual"
 	"maelraft/internal/bench/virtual/story"
 )
@@ -95,7 +95,7 @@ const calmCaptions = 10
 
 // captions returns the story for the player. It pauses shortly after each action, when the node's
 // response is on its way.
-func (r *Run) captions() (all []report.Caption) {
+func (r *Run) captions() (all []result.Caption) {
 	count, calmFrom := len(r.cluster.Actions()), len(r.played)
 	sentences := r.tell(count)
 	if untold := count - calmFrom - 2*calmCaptions; untold > 0 {
@@ -105,11 +105,11 @@ func (r *Run) captions() (all []report.Caption) {
 	for i := range count + 1 {
 		at := time.Duration(i) * virtual.Tick
 		if i == calmFrom && r.schedule.Calm != nil {
-			all = append(all, report.Caption{At: at + virtual.Tick*3/4, Text: r.story[i]})
+			all = append(all, result.Caption{At: at + virtual.Tick*3/4, Text: r.story[i]})
 		}
 		isUntold := i >= calmFrom+calmCaptions && i < count-calmCaptions
 		if i < count && !isUntold {
-			all = append(all, report.Caption{At: at + virtual.Tick*5/4, Text: sentences[i]})
+			all = append(all, result.Caption{At: at + virtual.Tick*5/4, Text: sentences[i]})
 		}
 	}
 	if clocks := r.clocks(); clocks != "" && len(all) > 0 {

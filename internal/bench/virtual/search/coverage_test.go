@@ -8,7 +8,7 @@ import (
 
 	"maelraft/internal/bench/history"
 	"maelraft/internal/bench/raft/raftcheck"
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/result"
 	"maelraft/internal/bench/virtual"
 	"maelraft/internal/bench/workload/linkv"
 )
@@ -17,7 +17,7 @@ import (
 // not.
 func withRules(a, b raftcheck.Lack) played {
 	var p played
-	p.result.Raft.Rules = []report.RaftRule{
+	p.result.Raft.Rules = []result.RaftRule{
 		{Name: "a", Checked: a.Reason == "", Why: a.String()},
 		{Name: "b", Checked: b.Reason == "", Why: b.String()},
 	}
@@ -111,7 +111,7 @@ func TestCoverageNamesAFunctionThatWasNeverServed(t *testing.T) {
 
 func TestWhatCannotBeReadMayHaveHappened(t *testing.T) {
 	disks := Config{Program: virtual.Config{DataFlag: virtual.DefaultDataFlag}}
-	unreadable := raftcheck.Result{Raft: report.Raft{Unreadable: "a message lacks term"}}
+	unreadable := raftcheck.Result{Raft: result.Raft{Unreadable: "a message lacks term"}}
 	for _, p := range []played{
 		{result: virtual.Result{Raft: unreadable}},
 		{

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"maelraft/internal/bench/raft/raftcheck"
-	"maelraft/internal/bench/report"
+	"maelraft/internal/bench/result"
 	"maelraft/internal/bench/virtual"
 )
 
@@ -13,7 +13,7 @@ func TestInconclusiveOverSeveralClusters(t *testing.T) {
 	// cluster returns a result in which a rule was checked, unless there is a reason why not.
 	cluster := func(served int, why string) virtual.Result {
 		r := virtual.Result{Served: served}
-		r.Raft.Rules = []report.RaftRule{{Name: "rule", Checked: why == "", Why: why}}
+		r.Raft.Rules = []result.RaftRule{{Name: "rule", Checked: why == "", Why: why}}
 		r.Raft.Inconclusive, r.Raft.Messages = []string{why}, 1
 		return r
 	}

@@ -1,5 +1,5 @@
 // Package benchtest helps to test workloads. It runs a workload against an in-memory cluster, in
-// virtual time, and checks the history. This package is for maelraft's own use.
+// virtual time, and checks the history.
 package benchtest
 
 import (

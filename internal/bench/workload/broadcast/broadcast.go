@@ -1,5 +1,4 @@
-// Package broadcast is the broadcast workload: every message must eventually reach every node. This
-// package is for maelraft's own use.
+// Package broadcast is the broadcast workload: every message must eventually reach every node.
 package broadcast
 
 import (

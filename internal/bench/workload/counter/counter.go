@@ -1,5 +1,4 @@
-// Package counter implements the g-counter (grow-only) and pn-counter (up and down) workloads. This
-// package is for maelraft's own use.
+// Package counter implements the g-counter (grow-only) and pn-counter (up and down) workloads.
 package counter
 
 import (

@@ -1,5 +1,5 @@
 // Package echo is the echo workload: a node must send back the payload of each request. Nodes share
-// no state. This package is for maelraft's own use.
+// no state.
 package echo
 
 import (

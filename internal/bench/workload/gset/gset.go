@@ -1,5 +1,4 @@
-// Package gset is the g-set workload: nodes replicate a grow-only set. This package is for
-// maelraft's own use.
+// Package gset is the g-set workload: nodes replicate a grow-only set.
 package gset
 
 import (

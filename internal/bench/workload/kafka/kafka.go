@@ -1,5 +1,4 @@
-// Package kafka is the kafka workload: nodes replicate append-only logs, one for each key. This
-// package is for maelraft's own use.
+// Package kafka is the kafka workload: nodes replicate append-only logs, one for each key.
 package kafka
 
 import (

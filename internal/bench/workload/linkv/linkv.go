@@ -1,5 +1,5 @@
 // Package linkv is the lin-kv workload: reads, writes and compare-and-sets on registers, which must
-// be linearizable. This package is for maelraft's own use.
+// be linearizable.
 package linkv
 
 import (

@@ -1,6 +1,5 @@
 // Package listappend is the txn-list-append workload: transactions read lists and append to them. A
 // list records the order of its appends, so a few reads reveal much of the order of transactions.
-// This package is for maelraft's own use.
 package listappend
 
 import (

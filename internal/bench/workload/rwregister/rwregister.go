@@ -1,7 +1,6 @@
 // Package rwregister is the txn-rw-register workload: transactions read and write registers. A
 // register shows only its last write, so the order of most writes is unknown. The final reads add
-// evidence: the last writes to different keys must agree on one order of transactions. This package
-// is for maelraft's own use.
+// evidence: the last writes to different keys must agree on one order of transactions.
 package rwregister
 
 import (

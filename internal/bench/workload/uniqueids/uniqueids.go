@@ -1,5 +1,4 @@
-// Package uniqueids is the unique-ids workload: nodes must generate globally unique ids. This
-// package is for maelraft's own use.
+// Package uniqueids is the unique-ids workload: nodes must generate globally unique ids.
 package uniqueids
 
 import (

@@ -2,7 +2,7 @@
 // lww-kv are key-value stores for JSON that are linearizable, sequentially consistent and
 // eventually consistent, respectively. lin-tso is a timestamp oracle. Their replies depend only on
 // the seed, the views and the earlier requests. The caller provides the network, timing and
-// locking. This package is for maelraft's own use.
+// locking.
 package services
 
 import (

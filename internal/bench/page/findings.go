@@ -1,0 +1,149 @@
+package page
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"maelraft/internal/bench/checker"
+	"maelraft/internal/bench/history"
+	"maelraft/internal/bench/result"
+	"maelraft/internal/bench/summary"
+)
+
+// maxFindings is how many findings the page has.
+const maxFindings = 50
+
+// shownFinding is a finding as the page shows it. Its texts are of bounded size.
+type shownFinding struct {
+	result.Finding
+	// Remarks say how often or when it happened, and what it means for the verdict.
+	Remarks []string
+	// Leads is set if the text, the evidence and the advice stand beside the verdict.
+	Leads bool
+	Table *checker.Table
+	// Case is the index of its diagram in chartData.Cases, and Mark that of its mark in the player.
+	// Each is -1 if there is none.
+	Case, Mark int
+	// HasPicture is set if Porcupine's picture is about this finding.
+	HasPicture bool
+	// blamed are the offending operations, in the order of their completion.
+	blamed []*history.Op
+}
+
+// maxBesideEvidence is how many characters fit into six lines beside wide evidence, on a laptop.
+const maxBesideEvidence = 340
+
+// IsLong reports whether the text and the advice need some of the evidence's width.
+func (f shownFinding) IsLong() bool { return len(f.Name+f.Text+f.Advice) > maxBesideEvidence }
+
+// shownFindings returns the findings in the order in which to read them. If one cause explains
+// several, only the first has its text, evidence and advice.
+func shownFindings(r result.Result) (all []shownFinding) {
+	complete := completeFindings(r)
+	for i, f := range complete[:min(len(complete), maxFindings)] {
+		for _, earlier := range complete[:i] {
+			f = without(f, earlier)
+		}
+		text := strings.Split(strings.TrimSpace(f.Text), "\n") // further lines quote a node
+		f.Name, f.Text = summary.Clip(f.Name, maxMarkText), summary.Clip(text[0],
+			summary.MaxShownText)
+		if len(text) > 1 { // the quotation's summary may be out of sight
+			f.Text += "\n" +
+				summary.Clip(strings.TrimSpace(text[len(text)-1]), summary.MaxShownText)
+		}
+		f.Evidence = append(summary.ClipAll(text[1:], summary.MaxQuoted),
+			summary.ClipAll(f.Evidence, maxWords)...)
+		f.Advice = summary.Clip(f.Advice, summary.MaxShownText)
+		all = append(all, shownFinding{
+			Finding: f, Remarks: remarks(r, f), Case: -1, Mark: -1,
+			blamed: history.ByReturn(offendersGiven(f, complete)),
+		})
+	}
+	if len(all) > 0 {
+		all[0].Leads = r.Verdict != checker.Valid
+	}
+	return all
+}
+
+// without returns the finding without what an earlier one has said.
+func without(f result.Finding, earlier result.Finding) result.Finding {
+	if f.Advice == earlier.Advice {
+		f.Advice = ""
+	}
+	if f.Text == earlier.Text && f.Anomaly != nil {
+		f.Text, f.Evidence = f.Anomaly.Meaning, f.Anomaly.Story
+	}
+	return f
+}
+
+// completeFindings returns the result's findings, followed by the violations and the kinds of
+// anomalies that none of them is about, such as those that the checker could not decide.
+func completeFindings(r result.Result) []result.Finding {
+	all := slices.Clone(r.AllFindings())
+	for _, v := range r.Violations {
+		if !slices.ContainsFunc(all, func(f result.Finding) bool { return f.Violation == v }) {
+			all = append(all, result.ViolationFinding(v))
+		}
+	}
+	for _, kind := range summary.KindsOf(result.Counted(r.Checked, r.Quirks)) {
+		a := &kind.Anomaly
+		isAbout := func(f result.Finding) bool {
+			return f.Anomaly != nil && f.Anomaly.Name == a.Name
+		}
+		if !slices.ContainsFunc(all, isAbout) {
+			all = append(all, result.Finding{
+				Name: a.Name, Text: a.Meaning, Evidence: a.Story, Wrong: a.Ops, Anomaly: a,
+			})
+		}
+	}
+	return all
+}
+
+func remarks(r result.Result, f result.Finding) (all []string) {
+	if f.Anomaly != nil {
+		if n := result.Counted(r.Checked, r.Quirks).Counts[f.Anomaly.Name]; n > 1 {
+			all = append(all, fmt.Sprintf("%d times", n))
+		}
+	}
+	if f.Violation != nil {
+		all = append(all, fmt.Sprintf("at %.3f s", f.Violation.At.Seconds()))
+	}
+	if f.Verdict == checker.Valid {
+		all = append(all, "does not affect the verdict")
+	}
+	return all
+}
+
+// offenders returns those of a finding's operations that the player blames; the others only set up
+// what these contradict. In a history that is not linearizable, the operation that completes last
+// makes it impossible. A single read is wrong about the writes beside it. Otherwise, as in a cycle
+// of transactions, the anomaly does not say which of its operations is the wrong one.
+func offenders(f result.Finding) []*history.Op {
+	if f.Anomaly == nil || len(f.Wrong) == 0 || len(f.Anomaly.Arrows) > 1 {
+		return f.Wrong
+	}
+	if f.Anomaly.Page != "" {
+		return history.ByReturn(f.Wrong)[len(f.Wrong)-1:]
+	}
+	reads := slices.DeleteFunc(slices.Clone(f.Wrong), func(o *history.Op) bool {
+		return !o.Entry().ReadOnly
+	})
+	if len(reads) == 1 {
+		return reads
+	}
+	return f.Wrong
+}
+
+// offendersGiven narrows several offenders to one, if another finding singles it out: of the final
+// reads that disagree, the wrong one is the one that lacks an add.
+func offendersGiven(f result.Finding, all []result.Finding) []*history.Op {
+	own := offenders(f)
+	for _, other := range all {
+		one := offenders(other)
+		if f.Anomaly != nil && len(one) == 1 && slices.Contains(own, one[0]) {
+			return one
+		}
+	}
+	return own
+}
