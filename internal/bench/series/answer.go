@@ -88,7 +88,7 @@ func (s score) missedTargets() (missed []string) {
 	return missed
 }
 
-// maxStageHints is how many of a stage's hints its answer has. The card above it has all.
+// maxStageHints is how many of a stage's hints its answer has. Its card has the others.
 const maxStageHints = 2
 
 // firstMissed returns the first missed check of a failed stage, with its first hints as advice.
@@ -120,6 +120,7 @@ func (x challengeRunner) stageAnswer(g Stage, results []store.Result) summary.An
 		return a
 	}
 	a.Finding = firstMissed(g.Checks, g.Hints)
+	a.DetailsAbove = a.Report == "" || g.Search.Status == searchNoVerdict // no report has them
 	if more := len(g.Hints) - maxStageHints; more > 0 {
 		a.Finding.Advice += "\n(" + printable.Count(more, "more hint", "more hints") + " above)"
 	}
@@ -130,9 +131,17 @@ func (x challengeRunner) stageAnswer(g Stage, results []store.Result) summary.An
 	return a
 }
 
-// conclude ends the output of the series with the given name. The answer is that of the first stage
-// with the worst verdict and finding. With --quiet, it prints only the count of the stages that are
-// passed. The caveats qualify a pass.
+// decisive returns the first stage with the worst verdict and finding.
+func (stages Grades) decisive() Stage {
+	verdict := stages.Verdict()
+	differs := func(g Stage) bool { return g.verdict != verdict }
+	return judge.Worst(slices.DeleteFunc(slices.Clone(stages), differs),
+		func(g Stage) result.Finding { return g.Answer.Finding })
+}
+
+// conclude ends the output of the series with the given name. The answer is that of the decisive
+// stage. With --quiet, it prints only the count of the stages that are passed. The caveats qualify
+// a pass.
 func (x challengeRunner) conclude(
 	stdout io.Writer, name string, stages Grades, count string, caveats ...string,
 ) error {
@@ -142,9 +151,7 @@ func (x challengeRunner) conclude(
 		Report: stages[len(stages)-1].Answer.Report, Repeat: x.command(name),
 	}
 	if verdict != checker.Valid {
-		differs := func(g Stage) bool { return g.verdict != verdict }
-		g := judge.Worst(slices.DeleteFunc(slices.Clone(stages), differs),
-			func(g Stage) result.Finding { return g.Answer.Finding })
+		g := stages.decisive()
 		a = g.Answer
 		a.Scope = strings.TrimSpace("in --challenge " + g.Name + " " + a.Scope)
 	}
@@ -153,8 +160,30 @@ func (x challengeRunner) conclude(
 	if x.opts.Quiet {
 		return printable.Print(stdout, strings.ReplaceAll(count, "\n", " ")+"\n")
 	}
-	terminal.NewPrinter(stdout, false).Answer(a)
+	out := terminal.NewPrinter(stdout, false)
+	if a.DetailsAbove {
+		for _, line := range omittedLines(a, printable.ScreenOf(stdout)) {
+			out.Say("    %s", line)
+		}
+	}
+	out.Answer(a)
 	return nil
+}
+
+// omittedLines returns the lines of a finding for which an answer has no room on a screen.
+func omittedLines(a summary.Answer, screen printable.Screen) []string {
+	shown := &struct {
+		strings.Builder
+		printable.Screen
+	}{Screen: screen}
+	terminal.NewPrinter(shown, false).Answer(a)
+	unwrap := func(text string) string {
+		return " " + strings.Join(strings.Fields(text), " ") + " "
+	}
+	lines := slices.Concat(strings.Split(a.Finding.Text, "\n")[1:], a.Finding.Evidence)
+	return slices.DeleteFunc(lines, func(line string) bool {
+		return strings.Contains(unwrap(shown.String()), unwrap(printable.Line(line)))
+	})
 }
 
 // notesOf returns the notes of the stages. Each names its stage, if there are several.

@@ -157,6 +157,7 @@ func (x challengeRunner) runCourse(
 		x.opts.Seed = cmp.Or(x.opts.Seed, options.DrawSeed())
 	}
 	blockedBy := ""
+	withheld := "" // what the card of the decisive stage has left to the answer
 	for _, s := range stages {
 		title := s.Title()
 		out.Doing("%s ...", title)
@@ -173,6 +174,7 @@ func (x challengeRunner) runCourse(
 		g.Answer = x.stageAnswer(g, results)
 		g.noteUncut(s)
 		if ctx.Err() != nil {
+			printWithheld(out, withheld)
 			// The test is stored, but not graded.
 			return all, x.stop(ctx, out, name, g.Answer.Report)
 		}
@@ -182,7 +184,14 @@ func (x challengeRunner) runCourse(
 		g.Answer.Repeat = cmp.Or(g.Answer.Repeat, x.command(s.Name)) // if no run was stored
 		g.storeMissed(out)
 		all = append(all, g.withSomeHint())
-		printStage(out, title, g, brief)
+		if !g.failed() || Grades(all).decisive().Name != g.Name {
+			printStage(out, title, g, brief)
+			continue
+		}
+		card, rest := g.splitCard()
+		printStage(out, title, card, brief)
+		printWithheld(out, withheld) // the earlier stage no longer has the answer
+		withheld = title + " (continued)\n" + stageCard(rest)
 	}
 	out.Unchecked(Grades(all).unchecked())
 	return all, x.conclude(stdout, name, all, courseSummary(all), extra.caveats()...)
@@ -211,6 +220,43 @@ func printStage(out *terminal.Printer, title string, g Stage, brief bool) {
 		out.Say("%s\n%s", title, printable.Layout(strings.TrimRight(stageCard(g), "\n")))
 	default:
 		out.Say("%s", printable.Layout(strings.TrimSuffix(stageCard(g), "\n")))
+	}
+}
+
+// splitCard returns the card of a failed stage without the details that its answer has, and a card
+// of these details.
+func (g Stage) splitCard() (card, details Stage) {
+	f := g.Answer.Finding
+	inAnswer := slices.Concat(strings.Split(f.Text+"\n"+f.Advice, "\n"), f.Evidence)
+	isInAnswer := func(line string) bool { return slices.Contains(inAnswer, line) }
+	i := slices.IndexFunc(g.Checks, func(c course.Check) bool {
+		return !c.Passed && c.Name == f.Name
+	})
+	card, details = g, Stage{Checks: g.Checks[i : i+1]}
+	if first, more, hasMore := strings.Cut(g.Checks[i].Found, "\n"); hasMore {
+		kept := slices.DeleteFunc(strings.Split(more, "\n"), isInAnswer)
+		lines := slices.Concat([]string{first}, kept, []string{"(continued below)"})
+		card.Checks = slices.Clone(g.Checks)
+		card.Checks[i].Found = strings.Join(lines, "\n")
+	}
+	card.Hints = nil
+	for _, hint := range g.Hints {
+		if strings.Contains(f.Advice, hint) {
+			details.Hints = append(details.Hints, hint)
+		} else {
+			card.Hints = append(card.Hints, hint)
+		}
+	}
+	if strings.HasSuffix(g.Note, g.Answer.Repeat) {
+		card.Note, details.Note = "", g.Note
+	}
+	return card, details
+}
+
+// printWithheld prints the details that a card has left to an answer which will not follow.
+func printWithheld(out *terminal.Printer, details string) {
+	if details != "" {
+		out.Say("%s", printable.Layout(strings.TrimRight(details, "\n")))
 	}
 }
 
