@@ -89,7 +89,7 @@ type Flags struct {
 	LogNetSend bool `help:"Show every message on stderr when it is sent."`
 	LogNetRecv bool `help:"Show every message on stderr when it arrives."`
 	// MaelstromQuirks reproduces the behaviors of Maelstrom that can hide bugs, and makes the
-	// official verdict count. docs/bench/reference/tests.md lists them.
+	// official verdict count. docs/bench/reference/strict-rules.md lists them.
 	MaelstromQuirks bool `help:"Use Maelstrom's rules instead of the strict ones, even where they hide bugs: for example, an invalid line silences a node instead of failing the test, reads of null pass, and errors 20 and 22 are not checked."`
 	// NoServices makes a message to one of Maelstrom's services a protocol violation.
 	NoServices bool `help:"Turn off lin-kv, seq-kv, lww-kv and lin-tso: a message to one of these services makes the test invalid."`

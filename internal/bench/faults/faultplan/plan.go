@@ -1,5 +1,5 @@
 // Package faultplan reads and writes the files of --nemesis-plan. Package faults plays them, and
-// docs/bench/reference/tests.md specifies them.
+// docs/bench/reference/faults.md specifies them.
 package faultplan
 
 import (
