@@ -35,7 +35,7 @@ func sourceFiles(t *testing.T, dir string) (paths []string) {
 // An extension's private fields are used only in its own files and in the two connecting ones, and
 // only pacing.go imports package pace.
 func TestExtensionsKeepTheirFields(t *testing.T) {
-	connecting, shared := []string{"extensions", "pacing"}, []string{"extensions", "node"}
+	connecting, shared := []string{"extensions", "pacing"}, []string{"base", "extensions", "node"}
 	pkg := typecheck.Load(t)
 	at := func(p token.Pos) string { return extensionOf(pkg.Positions.Position(p).Filename) }
 	for use, object := range pkg.Uses {

@@ -90,12 +90,12 @@ func (r *replica) mayStartChange(ch Change) bool {
 }
 
 // appendStep appends a configuration that answers no request.
-func (r *replica) appendStep(config Configuration) { r.appendResult(config, acceptedChange{}, "") }
+func (b *base) appendStep(config Configuration) { b.appendResult(config, acceptedChange{}, "") }
 
 // appendResult appends the configuration that answers a request, with the refusal if there is one.
-func (r *replica) appendResult(config Configuration, ch acceptedChange, refused Refusal) {
-	config.Index = r.Log.Last() + 1
-	r.Append(Entry{Config: &config, Request: ch.id, Command: []byte(refused)})
+func (b *base) appendResult(config Configuration, ch acceptedChange, refused Refusal) {
+	config.Index = b.Log.Last() + 1
+	b.Append(Entry{Config: &config, Request: ch.id, Command: []byte(refused)})
 }
 
 // first returns the first node that a change names, or the empty ID.

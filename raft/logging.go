@@ -17,8 +17,8 @@ type logLine struct {
 }
 
 // log queues a line. The node must not modify the arguments afterward.
-func (r *replica) log(level slog.Level, message string, args ...any) {
-	r.logLines = append(r.logLines, logLine{level, message, args})
+func (b *base) log(level slog.Level, message string, args ...any) {
+	b.logLines = append(b.logLines, logLine{level, message, args})
 }
 
 // unlock releases the mutex, and then passes the queued lines to the log handler.

@@ -84,7 +84,7 @@ func (s *scenario) start(p *scenarioNode) error {
 		if err != nil {
 			return err
 		}
-		p.node, p.core = n, n.r.Core
+		p.node, p.core = n, &n.r.Core
 		p.restore(saved.Snapshot)
 	}
 	p.seen = observe(p.core)

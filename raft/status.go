@@ -62,17 +62,6 @@ func (n *Node) Status() Status {
 	return s
 }
 
-// role returns the node's role, and the leader of its term if it knows one.
-func (r *replica) role() (Role, NodeID) {
-	switch role := r.Role.(type) {
-	case *core.Leader:
-		return Leader, r.ID
-	case *core.Follower:
-		return Follower, role.Leader
-	}
-	return Candidate, ""
-}
-
 // View exposes the internal state of a node to tests. It shares memory with the node, so the caller
 // must not modify it.
 type View struct {

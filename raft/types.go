@@ -45,19 +45,6 @@ const perRequest = 4 << 10 // the bytes charged for each pending request on top 
 // fits a storage record with a 32-bit length.
 const maxCommandBytes = 1 << 30
 
-// AppliedTerm returns the term of the last entry that has been applied. If it is the current term,
-// the node has applied all that was committed in earlier ones (§8).
-func (r *replica) AppliedTerm() Term { term, _ := r.Log.Term(r.Applied); return term }
-
-// ConfigAt returns the configuration that is current at an index of the log.
-func (r *replica) ConfigAt(i Index) *Configuration { return core.InForce(r.Configs, i) }
-
-// follows reports whether the node is a follower of the given leader in the current term.
-func (r *replica) follows(leader NodeID) bool {
-	f := r.Following()
-	return f != nil && f.Leader == leader
-}
-
 // Stamp holds the timing fields of a message, from which nodes measure their round trips. The zero
 // Stamp is ignored.
 type Stamp struct {
