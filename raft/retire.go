@@ -14,7 +14,9 @@ import (
 // rule of Raft obliges a node to campaign.
 
 type retirement struct {
-	isRetiring bool
+	*base
+
+	hasBegun bool // this node is retiring
 	// peers are the members that are retiring or have exited, according to the latest news of each.
 	peers []NodeID
 }
@@ -23,8 +25,8 @@ type retirement struct {
 func (n *Node) retire(now, deadline time.Duration) Ticket {
 	n.lockAt(now)
 	r := n.r
-	r.retirement.isRetiring = true
-	r.announceRetirement()
+	r.retirement.hasBegun = true
+	r.retirement.announce()
 	isFollower := r.Following() != nil
 	id := r.ID
 	n.unlock()
@@ -35,27 +37,27 @@ func (n *Node) retire(now, deadline time.Duration) Ticket {
 	return n.Change(now, Change{Kind: Lead, Instead: id}, deadline)
 }
 
-// announceRetirement sends the flag to the leader at once. It uses a denied pre-vote, which the
-// leader otherwise ignores.
-func (r *replica) announceRetirement() {
+// announce sends the flag to the leader at once. It uses a denied pre-vote, which the leader
+// otherwise ignores.
+func (r *retirement) announce() {
 	if f := r.Following(); f != nil && f.Leader != "" {
 		r.Send(f.Leader, PreVoteReply{})
 	}
 }
 
-// recordRetirement records whether a member is retiring or has exited.
-func (r *replica) recordRetirement(id NodeID, isRetiring bool) {
-	peers := slices.DeleteFunc(r.retirement.peers, func(peer NodeID) bool { return peer == id })
+// record records whether a member is retiring or has exited.
+func (r *retirement) record(id NodeID, isRetiring bool) {
+	peers := slices.DeleteFunc(r.peers, func(peer NodeID) bool { return peer == id })
 	if isRetiring && r.Config.Member(id) {
 		peers = append(peers, id)
 	}
-	r.retirement.peers = peers
+	r.peers = peers
 }
 
 // isRetiring reports whether a node, which may be this one, is known to be shutting down.
-func (r *replica) isRetiring(id NodeID) bool {
+func (r *retirement) isRetiring(id NodeID) bool {
 	if id == r.ID {
-		return r.retirement.isRetiring
+		return r.hasBegun
 	}
-	return slices.Contains(r.retirement.peers, id)
+	return slices.Contains(r.peers, id)
 }
