@@ -80,7 +80,7 @@ func (r *replica) mayStartChange(ch Change) bool {
 	if !r.hasCommittedConfig() || len(r.Config.Outgoing) > 0 {
 		return false // one change at a time, or two quorums might not overlap (§6)
 	}
-	if r.isNewLeader() {
+	if r.lag.isNewLeader() {
 		return false // it does not know yet which nodes are caught up
 	}
 	if r.isPollingVoters() {

@@ -20,8 +20,9 @@ func TestResponsiveNodeMayLag(t *testing.T) {
 	}
 	n1 := c.nodes["n1"].r
 	n1.Progress("n3").HeardAt = n1.Now
-	if !n1.isCaughtUp("n2") || n1.isCaughtUp("n3") {
-		t.Errorf("caught up: n2 %v, n3 %v; want true, false", n1.isCaughtUp("n2"), n1.isCaughtUp("n3"))
+	if !n1.lag.isCaughtUp("n2") || n1.lag.isCaughtUp("n3") {
+		t.Errorf("caught up: n2 %v, n3 %v; want true, false",
+			n1.lag.isCaughtUp("n2"), n1.lag.isCaughtUp("n3"))
 	}
 }
 
@@ -33,7 +34,7 @@ func TestLagIsNoticedInTime(t *testing.T) {
 		c.partition("n3")
 		c.want("a command", nil, c.propose("n1", "a", time.Second))
 		n1, began := c.nodes["n1"].r, c.now
-		for n1.isCaughtUp("n3") && c.now-began < time.Second {
+		for n1.lag.isCaughtUp("n3") && c.now-began < time.Second {
 			c.run(time.Millisecond)
 			n1.Progress("n3").HeardAt = n1.Now
 		}

@@ -11,51 +11,53 @@ import "time"
 const lagSamples = 8
 
 type lag struct {
+	*base
+	replyTimeout func() time.Duration
+
 	newUntil time.Duration // see isNewLeader
 	sampleAt time.Duration // when the next sample is due
 	samples  []Index       // the end of the log during the last window, oldest first
 	required Index         // the end of the log one window ago
 }
 
-// resetLag starts over in a new role. A new leader requires all that its log already has.
-func (r *replica) resetLag() {
-	r.lag = lag{
-		newUntil: r.Now + r.replyTimeout(), sampleAt: r.Now + r.lagWindow()/lagSamples,
-		samples: make([]Index, lagSamples), required: r.Log.Last(),
-	}
+// reset starts over in a new role. A new leader requires all that its log already has.
+func (l *lag) reset() {
+	l.newUntil = l.Now + l.replyTimeout()
+	l.sampleAt = l.Now + l.window()/lagSamples
+	l.samples = make([]Index, lagSamples)
+	l.required = l.Log.Last()
 }
 
-// lagWindow returns how long a node may take to acknowledge an entry: the time for a reply, plus a
+// window returns how long a node may take to acknowledge an entry: the time for a reply, plus a
 // heartbeat, because not every node is asked to reply at once (pacing.go).
-func (r *replica) lagWindow() time.Duration {
-	return max(r.ElectionTimeout, r.replyTimeout()) + r.Heartbeat
+func (l *lag) window() time.Duration {
+	return max(l.ElectionTimeout, l.replyTimeout()) + l.Heartbeat
 }
 
 // sampleLogEnd moves the window on when the next sample is due.
-func (r *replica) sampleLogEnd() {
-	l := &r.lag
-	if r.Now < l.sampleAt {
+func (l *lag) sampleLogEnd() {
+	if l.Now < l.sampleAt {
 		return
 	}
-	l.sampleAt = r.Now + r.lagWindow()/lagSamples
+	l.sampleAt = l.Now + l.window()/lagSamples
 	l.required = max(l.required, l.samples[0])
-	l.samples = append(l.samples[1:], r.Log.Last())
+	l.samples = append(l.samples[1:], l.Log.Last())
 }
 
 // requiredIndex returns how much of the log a node that is caught up has acknowledged.
-func (r *replica) requiredIndex() Index { return r.lag.required }
+func (l *lag) requiredIndex() Index { return l.required }
 
 // isNewLeader reports whether the leader was elected too recently to have a reply from every node.
-func (r *replica) isNewLeader() bool { return r.Now < r.lag.newUntil }
+func (l *lag) isNewLeader() bool { return l.Now < l.newUntil }
 
 // isCaughtUp reports whether a node responds to the leader, and has what it should have by now.
-func (r *replica) isCaughtUp(id NodeID) bool {
-	if id == r.ID {
+func (l *lag) isCaughtUp(id NodeID) bool {
+	if id == l.ID {
 		return true
 	}
-	p := r.Progress(id)
-	if p == nil || r.IsSilent(p) {
+	p := l.Progress(id)
+	if p == nil || l.IsSilent(p) {
 		return false // not tracked, or unresponsive
 	}
-	return p.Match > 0 && p.Match >= r.lag.required
+	return p.Match > 0 && p.Match >= l.required
 }

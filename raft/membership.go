@@ -40,7 +40,7 @@ func (r *replica) startMembershipChange(ch acceptedChange) {
 	}
 	r.membership.change = &membershipChange{
 		acceptedChange: ch, startedAt: r.Now,
-		polledBy: r.Now + r.lagWindow(), deadline: r.Now + r.settings.CatchUp,
+		polledBy: r.Now + r.lag.window(), deadline: r.Now + r.settings.CatchUp,
 	}
 	for _, p := range r.Peers() {
 		r.SendSoon(p) // for isReadyFor
@@ -116,7 +116,7 @@ func (r *replica) isReadyFor(target *Configuration, newVoters []NodeID) bool {
 		if id == r.ID {
 			return true
 		}
-		return r.isCaughtUp(id) && !r.awaitsReplyFrom(r.Progress(id))
+		return r.lag.isCaughtUp(id) && !r.awaitsReplyFrom(r.Progress(id))
 	}
 	for _, id := range newVoters {
 		if !isHealthy(id) {
@@ -188,7 +188,7 @@ func (r *replica) recordResponse(from NodeID) {
 // they have had the time to receive it.
 func (r *replica) dropRemovedPeers() {
 	leader := r.Leading()
-	if leader == nil || min(r.Commit, r.requiredIndex()) < r.Config.Index {
+	if leader == nil || min(r.Commit, r.lag.requiredIndex()) < r.Config.Index {
 		return
 	}
 	isRemoved := func(p *core.Progress) bool { return !r.Config.Member(p.ID) }

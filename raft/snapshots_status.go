@@ -29,7 +29,7 @@ func (n *Node) CatchUp() (c CatchUp) {
 		c.Transfers = append(c.Transfers, t)
 	}
 	for _, p := range r.Peers() {
-		if !r.isCaughtUp(p.ID) {
+		if !r.lag.isCaughtUp(p.ID) {
 			c.Behind = append(c.Behind, p.ID)
 		}
 		if o := r.snapshots.outgoing[p.ID]; o != nil && p.Match < o.Index {

@@ -110,7 +110,7 @@ func TestTransferHoldsAChangeBack(t *testing.T) {
 	s.change(Lead, "n2")
 	s.flush()
 	s.acknowledge("n2", "n3")
-	wantSentTo[TimeoutNow](t, "after the poll", s.wait(s.node.r.lagWindow()), "n2")
+	wantSentTo[TimeoutNow](t, "after the poll", s.wait(s.node.r.lag.window()), "n2")
 	s.acknowledge("n4")
 	s.wantConfig("during the transfer", "n1 n2 n3, learners n4")
 }

@@ -61,7 +61,7 @@ func TestLongerTimeoutProlongsNoWait(t *testing.T) {
 			c := newCluster(t, 3, 3, Settings{})
 			c.change("n1", time.Second, Lead, "n2")
 			c.until("n2 leads", func() bool { return c.leads("n2") })
-			return c, "n2", func() bool { return !c.nodes["n2"].r.isNewLeader() }
+			return c, "n2", func() bool { return !c.nodes["n2"].r.lag.isNewLeader() }
 		},
 		"before the log is sampled": func(t *testing.T) (*cluster, NodeID, func() bool) {
 			c := isolatedLeader(t, 3)
@@ -120,8 +120,9 @@ func TestLongerTimeoutRevivesNoFollower(t *testing.T) {
 	c.partition("n3")
 	c.run(time.Second)
 	c.adoptRoundTrip("n1", 2*time.Second)
-	if leader := c.nodes["n1"].r; leader.isCaughtUp("n3") || !leader.isCaughtUp("n2") {
-		t.Errorf("n2 counts as caught up: %t, n3: %t", leader.isCaughtUp("n2"), leader.isCaughtUp("n3"))
+	if leader := c.nodes["n1"].r; leader.lag.isCaughtUp("n3") || !leader.lag.isCaughtUp("n2") {
+		t.Errorf("n2 counts as caught up: %t, n3: %t",
+			leader.lag.isCaughtUp("n2"), leader.lag.isCaughtUp("n3"))
 	}
 }
 

@@ -33,7 +33,7 @@ type urgentRequest struct {
 
 // witnessLimit returns the last index that the leader may send to a witness.
 func (r *replica) witnessLimit() Index {
-	if r.isNewLeader() {
+	if r.lag.isNewLeader() {
 		return r.Commit
 	}
 	shared := r.Log.Last()
@@ -42,7 +42,7 @@ func (r *replica) witnessLimit() Index {
 		if id != r.ID && !r.Config.Witness(id) {
 			match = r.Progress(id).Match
 		}
-		if r.isCaughtUp(id) {
+		if r.lag.isCaughtUp(id) {
 			shared = min(shared, match)
 		}
 		return match
