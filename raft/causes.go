@@ -15,6 +15,8 @@ import (
 // advanceRecovery. The core makes all other changes for a message, so their cause is that message.
 
 type causes struct {
+	*base
+
 	decided string // the cause of the change that the node is about to make, if it has decided one
 
 	// The message that the core is handling, or has handled last.
@@ -35,44 +37,41 @@ type causes struct {
 const causeStart = "start of the node"
 
 // recordSender records the sender of a message that the node is about to handle.
-func (r *replica) recordSender(m *Message) {
-	c := &r.causes
+func (c *causes) recordSender(m *Message) {
 	c.sender = m.From
 	c.isWanted = m.Wanted
 	c.lostQuorum = m.LostQuorum
 }
 
 // recordHeartbeat records a message that the core is about to handle, if it is from the leader.
-func (r *replica) recordHeartbeat(m core.Message) {
-	c := &r.causes
+func (c *causes) recordHeartbeat(m core.Message) {
 	switch m.Body.(type) {
 	case core.AppendRequest, InstallSnapshot:
-		if m.Term == r.Term {
-			c.silentSince = r.Now
+		if m.Term == c.Term {
+			c.silentSince = c.Now
 			c.leaderLost = false
 		}
 	}
 }
 
 // recordLostLeader records that the leader is reported to have exited.
-func (r *replica) recordLostLeader() { r.causes.leaderLost = true }
+func (c *causes) recordLostLeader() { c.leaderLost = true }
 
 // recordLastReply records when a peer has last replied, before its HeardAt is moved back.
-func (r *replica) recordLastReply(p *core.Progress) { r.causes.repliedAt[p.ID] = r.lastReply(p) }
+func (c *causes) recordLastReply(p *core.Progress) { c.repliedAt[p.ID] = c.lastReply(p) }
 
-func (r *replica) lastReply(p *core.Progress) time.Duration {
-	return max(p.HeardAt, r.causes.repliedAt[p.ID])
+func (c *causes) lastReply(p *core.Progress) time.Duration {
+	return max(p.HeardAt, c.repliedAt[p.ID])
 }
 
 // recordDecision records the cause of the change of role that follows.
-func (r *replica) recordDecision(cause string) { r.causes.decided = cause }
+func (c *causes) recordDecision(cause string) { c.decided = cause }
 
 // electionCause returns why the node is about to campaign. A pre-vote lies between the cause and
 // the election, and may have been repeated, so this describes what the node lacks at present.
-func (r *replica) electionCause(by initiator) string {
-	c := &r.causes
-	_, leader := r.role()
-	silence := r.millisecondsSince(c.silentSince)
+func (c *causes) electionCause(by initiator, isLeaderSlow bool) string {
+	_, leader := c.role()
+	silence := c.millisecondsSince(c.silentSince)
 	switch {
 	case by == byLeader:
 		return fmt.Sprintf("leadership transfer from %s", leader)
@@ -81,41 +80,39 @@ func (r *replica) electionCause(by initiator) string {
 	case c.isFirstRole:
 		return fmt.Sprintf("no leader known for %d ms since the start", silence)
 	case leader == "":
-		return fmt.Sprintf("no leader known for %d ms in term %d", silence, r.Term)
+		return fmt.Sprintf("no leader known for %d ms in term %d", silence, c.Term)
 	case c.leaderLost:
 		return fmt.Sprintf("the leader %s seems to have exited", leader)
-	case r.hasGivenUpLeader():
+	case isLeaderSlow:
 		return fmt.Sprintf("the leader %s is slow", leader)
 	}
 	return fmt.Sprintf("no heartbeat from the leader %s for %d ms", leader, silence)
 }
 
 // lostQuorumCause returns the cause for a leader to which no majority replies.
-func (r *replica) lostQuorumCause() string {
-	repliedAt := core.Reached(r.Config, func(id NodeID) time.Duration {
-		if id == r.ID {
-			return r.Now
+func (c *causes) lostQuorumCause() string {
+	repliedAt := core.Reached(c.Config, func(id NodeID) time.Duration {
+		if id == c.ID {
+			return c.Now
 		}
-		return r.lastReply(r.Progress(id))
+		return c.lastReply(c.Progress(id))
 	})
-	return fmt.Sprintf("no reply from a majority for %d ms", r.millisecondsSince(repliedAt))
+	return fmt.Sprintf("no reply from a majority for %d ms", c.millisecondsSince(repliedAt))
 }
 
-// takeCause returns why the node has its new role, and starts the records of that role.
-func (r *replica) takeCause() string {
-	cause := r.roleCause()
-	c := &r.causes
+// take returns why the node has its new role, and starts the records of that role.
+func (c *causes) take() string {
+	cause := c.roleCause()
 	c.decided = ""
-	c.silentSince = r.Now
+	c.silentSince = c.Now
 	c.leaderLost = false
 	c.isFirstRole = cause == causeStart
 	c.repliedAt = map[NodeID]time.Duration{}
 	return cause
 }
 
-func (r *replica) roleCause() string {
-	c := &r.causes
-	role, leader := r.role()
+func (c *causes) roleCause() string {
+	role, leader := c.role()
 	switch {
 	case c.decided != "":
 		return c.decided
@@ -131,4 +128,4 @@ func (r *replica) roleCause() string {
 	return fmt.Sprintf("higher term from %s", c.sender)
 }
 
-func (r *replica) millisecondsSince(t time.Duration) int64 { return (r.Now - t).Milliseconds() }
+func (c *causes) millisecondsSince(t time.Duration) int64 { return (c.Now - t).Milliseconds() }

@@ -44,7 +44,7 @@ func (n *Node) unlock() {
 func (r *replica) logRole() {
 	role, leader := r.role()
 	r.log(slog.LevelInfo, string(role), "term", r.Term, "leader", leader,
-		"last", r.Log.Last(), "commit", r.Commit, "cause", r.takeCause())
+		"last", r.Log.Last(), "commit", r.Commit, "cause", r.causes.take())
 }
 
 // logIgnoredMembers warns if Settings.Members differs from the stored initial voters.

@@ -116,7 +116,7 @@ func (r *replica) advanceRecovery() {
 			r.askVoters()
 			return
 		}
-		r.recordDecision("start of this node without data")
+		r.causes.recordDecision("start of this node without data")
 		r.adoptTerm(r.ID, v.term)
 		v.poll.startRound()
 		if used := Ticket(v.poll.leader.Seq); used >= r.firstTicket {
