@@ -1,6 +1,7 @@
 package raft
 
 import (
+	"cmp"
 	"go/build"
 	"go/token"
 	"go/types"
@@ -118,17 +119,18 @@ func TestTourNamesEveryFile(t *testing.T) {
 // The package comment names every function that advances the commit index, or acknowledges entries.
 func TestTourNamesEveryCommit(t *testing.T) {
 	_, section, _ := strings.Cut(packageComment(t), "# What can affect a commit")
-	affects := regexp.MustCompile(
-		`\b[rc]\.(Commit = |Commit, c|CommitTo\(|Restore\()|Success: true`)
-	name := regexp.MustCompile(`^(?:\(.*?\) )?(\w+)`)
+	const affects = `\.(Commit(, [\w.]+)* = |CommitTo\(|Restore\()|Success: true`
+	head := regexp.MustCompile(`^(?:\((\w+).*?\) )?(\w+)`)
 	for _, file := range append(sourceFiles(t, "."), sourceFiles(t, "core")...) {
 		source, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)
 		}
 		for _, function := range strings.Split(string(source), "\nfunc ")[1:] {
-			word := regexp.MustCompile(`\b` + name.FindStringSubmatch(function)[1] + `\b`)
-			if affects.MatchString(function) && !word.MatchString(section) {
+			names := head.FindStringSubmatch(function)
+			receiver, word := cmp.Or(names[1], "r"), regexp.MustCompile(`\b`+names[2]+`\b`)
+			commits := regexp.MustCompile(`\b(r|c|` + receiver + `)` + affects)
+			if commits.MatchString(function) && !word.MatchString(section) {
 				t.Errorf("doc.go does not name %s of %s", word, file)
 			}
 		}

@@ -24,52 +24,77 @@ import (
 // therefore decides, and says in its requests whether early commit is on. It is off with leases.
 
 type earlyCommit struct {
+	*base
+
 	isOn  bool             // the leader of this term has enabled early commit
 	match map[NodeID]Index // the last index that each peer has acknowledged to this node
 	told  Index            // the last index that the leader has reported as synced
 }
 
-// startEarlyCommit resets the state for a new role. At a follower, early commit is off until a
-// request from the leader turns it on.
-func (r *replica) startEarlyCommit() {
-	isOn := r.Leading() != nil && !r.settings.NoEarlyCommit && !r.settings.Leases
-	r.earlyCommit = earlyCommit{isOn: isOn, match: map[NodeID]Index{}}
+// reset starts over in a new role. At a follower, early commit is off until a request from the
+// leader turns it on.
+func (ec *earlyCommit) reset() {
+	ec.isOn = ec.Leading() != nil && !ec.settings.NoEarlyCommit && !ec.settings.Leases
+	ec.match = map[NodeID]Index{}
+	ec.told = 0
 }
 
-// handleEarlyCommit records the leader's setting, and how much of the log the sender has on disk.
-// The setting is taken only from an AppendRequest: a restarted leader, whose settings may have
-// changed, sends none in its old term, although followers may still regard it as the leader.
-func (r *replica) handleEarlyCommit(m *Message) {
+// followersCommit reports whether followers commit entries too, and perhaps before the leader does.
+func (ec *earlyCommit) followersCommit() bool { return ec.isOn }
+
+// reportedSynced returns the synced index that the leader has reported. Followers may have
+// committed up to there before the leader has.
+func (ec *earlyCommit) reportedSynced() Index { return ec.told }
+
+// decidesWith reports whether the leader and a node form a quorum, and the leader lets that node
+// commit by reporting its own synced index (Message.Told).
+func (ec *earlyCommit) decidesWith(id NodeID) bool {
+	if ec.isOn {
+		return false // followers commit without being told
+	}
+	if ec.settings.Leases {
+		return false // reads under the lease would have to wait for what the other node commits
+	}
+	if !ec.hasCommittedConfig() || id == ec.ID || !ec.Config.Votes(id) {
+		return false
+	}
+	return ec.Config.Quorum(func(voter NodeID) bool { return voter == id || voter == ec.ID })
+}
+
+// handle records the leader's setting, and how much of the log the sender has on disk. The setting
+// is taken only from an AppendRequest: a restarted leader, whose settings may have changed, sends
+// none in its old term, although followers may still regard it as the leader.
+func (ec *earlyCommit) handle(m *Message) {
 	_, leads := m.Body.(core.AppendRequest)
-	if f := r.Following(); leads && f != nil && m.Term == r.Term {
-		r.earlyCommit.isOn = m.EarlyCommit
+	if f := ec.Following(); leads && f != nil && m.Term == ec.Term {
+		ec.isOn = m.EarlyCommit
 	}
-	if reply, ok := m.Body.(core.AppendReply); ok && reply.Success && m.Term == r.Term {
-		r.recordMatch(m.From, reply.Match)
+	if reply, ok := m.Body.(core.AppendReply); ok && reply.Success && m.Term == ec.Term {
+		ec.recordMatch(m.From, reply.Match)
 	}
-	if m.Told > r.earlyCommit.told && m.Term == r.Term {
-		r.earlyCommit.told = m.Told
-		r.commitEarly()
+	if m.Told > ec.told && m.Term == ec.Term {
+		ec.told = m.Told
+		ec.commitEarly()
 	}
 }
 
 // recordMatch records that a node has the leader's log up to an index.
-func (r *replica) recordMatch(id NodeID, i Index) {
-	if r.Following() == nil {
+func (ec *earlyCommit) recordMatch(id NodeID, i Index) {
+	if ec.Following() == nil {
 		return // a leader counts with matchIndex
 	}
-	match := r.earlyCommit.match
+	match := ec.match
 	match[id] = max(match[id], i)
-	r.commitEarly()
+	ec.commitEarly()
 }
 
 // notifyProposers tells each proposer that forms a majority with the leader that the leader has
 // synced its entries.
-func (r *replica) notifyProposers(saved []Entry) {
+func (ec *earlyCommit) notifyProposers(saved []Entry) {
 	for _, e := range saved {
-		if r.decidesWith(e.Request.Node) {
-			r.earlyCommit.told = e.Index
-			r.SendSoon(r.Progress(e.Request.Node))
+		if ec.decidesWith(e.Request.Node) {
+			ec.told = e.Index
+			ec.SendSoon(ec.Progress(e.Request.Node))
 		}
 	}
 }
@@ -78,7 +103,7 @@ func (r *replica) notifyProposers(saved []Entry) {
 // durable (thesis §10.2.1). That holds for a leader's AppendRequests when early commit is off,
 // because no node counts the leader's copy until it is synced. Configuration entries are excluded,
 // because followers act on them at once.
-func (r *replica) canSendBeforeSync(b *Batch) bool {
+func (ec *earlyCommit) canSendBeforeSync(b *Batch) bool {
 	isConfig := func(e Entry) bool { return e.Config != nil }
 	// A witness's copy cannot replace the leader's, so the leader must not lose what a witness has.
 	needsSync := func(m Message) bool {
@@ -86,9 +111,9 @@ func (r *replica) canSendBeforeSync(b *Batch) bool {
 		if !ok {
 			return true
 		}
-		return len(request.Entries) > 0 && r.Config.Witness(m.To)
+		return len(request.Entries) > 0 && ec.Config.Witness(m.To)
 	}
-	if r.Leading() == nil || r.earlyCommit.isOn || len(b.Messages) == 0 {
+	if ec.Leading() == nil || ec.isOn || len(b.Messages) == 0 {
 		return false
 	}
 	if b.HardState != nil || b.Lives != 0 || b.LeaseFree != nil {
@@ -98,36 +123,36 @@ func (r *replica) canSendBeforeSync(b *Batch) bool {
 }
 
 // acknowledgeToProposers acknowledges new entries to their proposers as well as to the leader.
-func (r *replica) acknowledgeToProposers(m core.Message) {
+func (ec *earlyCommit) acknowledgeToProposers(m core.Message) {
 	request, ok := m.Body.(core.AppendRequest)
-	if !ok || len(r.Config.Voters) <= 3 || !r.earlyCommit.isOn || !r.HasLeadersLog() {
+	if !ok || len(ec.Config.Voters) <= 3 || !ec.isOn || !ec.HasLeadersLog() {
 		return
 	}
-	done := []NodeID{"", r.ID, m.From}
+	done := []NodeID{"", ec.ID, m.From}
 	for _, e := range request.Entries {
-		if to := e.Request.Node; e.Index > r.Log.Durable && !slices.Contains(done, to) {
-			r.Send(to, core.AppendReply{Success: true, Match: r.Log.Last()})
+		if to := e.Request.Node; e.Index > ec.Log.Durable && !slices.Contains(done, to) {
+			ec.Send(to, core.AppendReply{Success: true, Match: ec.Log.Last()})
 			done = append(done, to)
 		}
 	}
 }
 
 // commitEarly applies the commit rule at a follower, using the copies that it knows of.
-func (r *replica) commitEarly() {
-	if r.Commit == r.Log.Last() || !r.HasLeadersLog() {
+func (ec *earlyCommit) commitEarly() {
+	if ec.Commit == ec.Log.Last() || !ec.HasLeadersLog() {
 		return
 	}
-	reached := core.Reached(r.Config, func(id NodeID) Index {
+	reached := core.Reached(ec.Config, func(id NodeID) Index {
 		switch id {
-		case r.ID:
-			return r.Log.Durable
-		case r.Following().Leader:
-			return r.Log.Last()
+		case ec.ID:
+			return ec.Log.Durable
+		case ec.Following().Leader:
+			return ec.Log.Last()
 		}
-		return r.earlyCommit.match[id]
+		return ec.match[id]
 	})
-	if !r.earlyCommit.isOn { // reads then rely on the leader, which covers only this index
-		reached = min(reached, r.earlyCommit.told)
+	if !ec.isOn { // reads then rely on the leader, which covers only this index
+		reached = min(reached, ec.told)
 	}
-	r.CommitTo(reached)
+	ec.CommitTo(reached)
 }

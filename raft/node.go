@@ -133,9 +133,10 @@ func (n *Node) Saved(b Batch) {
 	n.mu.Lock()
 	defer n.unlock()
 	commit := n.r.Commit
-	told := n.r.reportedSynced()
+	told := n.r.earlyCommit.reportedSynced()
 	n.r.saved(&b.Update)
-	n.idle = n.idle && n.r.Commit == commit && n.r.reportedSynced() == told && b.Update.Snapshot == nil
+	n.idle = n.idle && n.r.Commit == commit && n.r.earlyCommit.reportedSynced() == told &&
+		b.Update.Snapshot == nil
 }
 
 // Fail takes the node out of the cluster after a batch could not be processed, because the storage
