@@ -49,7 +49,7 @@ func (n *Node) Throttle(on bool) {
 // replaceHungLeader starts a transfer if the state machine hangs. If no node can take over, the
 // leader stays and tries again later.
 func (r *replica) replaceHungLeader() {
-	if r.isThrottled() && r.Now-r.backlog.waitsSince >= hungAfter && r.mayAppend() {
+	if r.backlog.isThrottled() && r.Now-r.backlog.waitsSince >= hungAfter && r.mayAppend() {
 		r.backlog.waitsSince = r.Now
 		_ = r.startTransfer("")
 	}
@@ -97,17 +97,17 @@ func (r *replica) acceptSnapshot(s *Snapshot) bool {
 // the restore. Later batches withhold committed entries until the offer is accepted, because the
 // snapshot covers them: the log lacks the snapshot's last entry, so it cannot be committed beyond
 // that. The state machine may never get their effects, because a witness's snapshot has no state.
-func (r *replica) takeOffer(b *Batch) {
-	b.Offer, r.backlog.offer = r.backlog.offer, nil
-	if r.isRestoring() && b.Offer == nil {
-		b.Committed = nil
+func (b *backlog) takeOffer(batch *Batch) {
+	batch.Offer, b.offer = b.offer, nil
+	if b.isRestoring() && batch.Offer == nil {
+		batch.Committed = nil
 	}
 }
 
 // withoutData returns a plain heartbeat in place of the leader's entries or chunks while the node
 // cannot take them. To the leader that looks like a lost message, which it sends again.
-func (r *replica) withoutData(body any) any {
-	if !r.isThrottled() && !r.isRestoring() {
+func (b *backlog) withoutData(body any) any {
+	if !b.isThrottled() && !b.isRestoring() {
 		return body
 	}
 	switch body.(type) {
@@ -118,7 +118,7 @@ func (r *replica) withoutData(body any) any {
 }
 
 // offeredSnapshot returns the snapshot that the state machine is restoring, or nil.
-func (r *replica) offeredSnapshot() *Snapshot { return r.backlog.restoring }
+func (b *backlog) offeredSnapshot() *Snapshot { return b.restoring }
 
-func (r *replica) isThrottled() bool { return r.backlog.throttled }
-func (r *replica) isRestoring() bool { return r.backlog.restoring != nil }
+func (b *backlog) isThrottled() bool { return b.throttled }
+func (b *backlog) isRestoring() bool { return b.restoring != nil }

@@ -116,7 +116,7 @@ func (r *replica) withholdsVote(m core.Message) bool {
 		return false
 	}
 	// A candidate may lack a leader's snapshot although no voter has forgotten anything.
-	if r.committed.warnedIn != m.Term && !r.isRestoring() {
+	if r.committed.warnedIn != m.Term && !r.backlog.isRestoring() {
 		r.committed.warnedIn = m.Term
 		r.log(slog.LevelWarn, "no vote for a candidate that lacks committed entries: "+
 			"if no leader is elected, this node may have their last copy",
@@ -128,7 +128,7 @@ func (r *replica) withholdsVote(m core.Message) bool {
 // lacksCommitted reports whether a candidate lacks an entry that the node knows to be committed,
 // from its own log or from the snapshot that it is restoring.
 func (r *replica) lacksCommitted(vote core.VoteRequest) bool {
-	if s := r.offeredSnapshot(); s != nil {
+	if s := r.backlog.offeredSnapshot(); s != nil {
 		return vote.LastIndex < s.Index || vote.LastTerm < s.Term
 	}
 	return vote.LastIndex < r.knownCommit() || r.contradictsCommitted(vote.LastIndex, vote.LastTerm)

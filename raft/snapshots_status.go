@@ -36,7 +36,7 @@ func (n *Node) CatchUp() (c CatchUp) {
 			add(r.ID, p.ID, o.Index, o.received, o.size())
 		}
 	}
-	if s := r.offeredSnapshot(); s != nil {
+	if s := r.backlog.offeredSnapshot(); s != nil {
 		_, leader := r.role()
 		add(leader, r.ID, s.Index, s.size(), s.size())
 	} else if in := r.snapshots.incoming; in != nil {

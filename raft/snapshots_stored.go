@@ -134,7 +134,7 @@ func (n *Node) SnapshotsInUse() (states []StoredState, receiving bool) {
 	if s.fresh != nil {
 		states = append(states, s.fresh.Stored)
 	}
-	if offered := n.r.offeredSnapshot(); offered != nil {
+	if offered := n.r.backlog.offeredSnapshot(); offered != nil {
 		states = append(states, offered.Stored)
 	}
 	for _, o := range s.outgoing {
