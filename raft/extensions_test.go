@@ -38,7 +38,7 @@ func TestLagIsNoticedInTime(t *testing.T) {
 			c.run(time.Millisecond)
 			n1.Progress("n3").HeardAt = n1.Now
 		}
-		enough := max(n1.ElectionTimeout, n1.replyTimeout()) + n1.Heartbeat
+		enough := max(n1.ElectionTimeout, n1.pacing.replyTimeout()) + n1.Heartbeat
 		if took := c.now - began; took < enough-4*delay || took > enough*5/4+10*time.Millisecond {
 			t.Errorf("noticed after %v, want about %v", took, enough)
 		}
@@ -144,7 +144,7 @@ func TestVaryingDelays(t *testing.T) {
 	n1 := c.nodes["n1"].r
 	asked := func() (n int) {
 		for _, id := range c.ids[1:] {
-			if !n1.isSpared(id) {
+			if !n1.pacing.isSpared(id) {
 				n++
 			}
 		}
@@ -176,7 +176,8 @@ func TestTiming(t *testing.T) {
 	}
 	r := c.nodes["n1"].r
 	c.setRoundTrip("n1", 400*time.Millisecond, 0)
-	if r.setTimeouts(); r.ElectionTimeout < 400*time.Millisecond || r.Heartbeat < 100*time.Millisecond {
+	r.pacing.setTimeouts()
+	if r.ElectionTimeout < 400*time.Millisecond || r.Heartbeat < 100*time.Millisecond {
 		t.Errorf("round trips of 400 ms, and a timeout of %v", r.ElectionTimeout)
 	}
 	c.setRoundTrip("n1", 2*delay, 0)

@@ -87,7 +87,7 @@ func (r *replica) promise(to NodeID) Promise {
 // promiseDuration returns how long a promise the leader asks for. The next replies should arrive
 // before the lease ends. A promise of up to an election timeout delays no election, so it is free.
 func (r *replica) promiseDuration() time.Duration {
-	untilRenewal := time.Duration(float64(r.replyTimeout()+r.Heartbeat) * MaxDrift)
+	untilRenewal := time.Duration(float64(r.pacing.replyTimeout()+r.Heartbeat) * MaxDrift)
 	return min(max(r.ElectionTimeout, untilRenewal), maxPromise)
 }
 
@@ -98,7 +98,7 @@ func (r *replica) handlePromise(m *Message) {
 	}
 	if r.Leading() != nil {
 		r.extendLease(m.From, m.Promise)
-	} else if r.follows(m.From) && r.supportsLeader() {
+	} else if r.follows(m.From) && r.pacing.supportsLeader() {
 		r.makePromise(m.Promise)
 	}
 }

@@ -142,7 +142,7 @@ func TestReadIsNotRetriedForItsCommit(t *testing.T) {
 	r := c.nodes["n4"].r
 	read := c.read("n4", time.Second)
 	c.network = nil
-	timeout := r.replyTimeout()
+	timeout := r.pacing.replyTimeout()
 	c.run(timeout / 2)
 	for _, from := range []NodeID{"n2", "n3"} {
 		c.inject(from, "n4", r.Term, ReadReply{Round: r.reads.last, Index: r.Log.Last() + 1})
@@ -415,7 +415,7 @@ func TestReadReplyCommitsOnlyTheLeadersLog(t *testing.T) {
 func TestMinorityOfRepliesPostponesNoRetry(t *testing.T) {
 	s := soloFollower(t, "n1 n2 n3 n4 n5", Settings{NoThrift: true})
 	_, round := s.startRead()
-	pause := s.node.r.replyTimeout() * 2 / 3
+	pause := s.node.r.pacing.replyTimeout() * 2 / 3
 	s.wait(pause)
 	s.receive("n1", ReadReply{Round: round, Index: 2})
 	wantSentTo[ReadRequest](t, "the retry", s.wait(pause), "n3", "n4", "n5")

@@ -189,11 +189,11 @@ func TestSlowFollowerRecovers(t *testing.T) {
 		}
 	}
 	leader, follower := c.nodes["n1"].r, c.nodes["n3"].r
-	if readFor(5 * time.Second); follower.isSlow("n2") || !leader.isSlow("n2") {
+	if readFor(5 * time.Second); follower.pacing.isSlow("n2") || !leader.pacing.isSlow("n2") {
 		t.Errorf("n3 avoids n2: %t; n1 avoids it: %t",
-			follower.isSlow("n2"), leader.isSlow("n2"))
+			follower.pacing.isSlow("n2"), leader.pacing.isSlow("n2"))
 	}
-	if readFor(10 * time.Second); leader.isSlow("n2") {
+	if readFor(10 * time.Second); leader.pacing.isSlow("n2") {
 		t.Error("the leader still avoids n2")
 	}
 }
@@ -207,7 +207,7 @@ func (timelessPacer) Timeouts() pace.Timeouts { return pace.Timeouts{} }
 func TestTimeoutsArePositive(t *testing.T) {
 	r := newCluster(t, 3, 3, Settings{}).nodes["n1"].r
 	r.pacing.Pacer = timelessPacer{r.pacing.Pacer}
-	if r.setTimeouts(); r.ElectionTimeout <= 0 || r.Heartbeat <= 0 {
+	if r.pacing.setTimeouts(); r.ElectionTimeout <= 0 || r.Heartbeat <= 0 {
 		t.Errorf("election timeout %v, heartbeat %v", r.ElectionTimeout, r.Heartbeat)
 	}
 }
@@ -330,7 +330,7 @@ func TestSlowLeaderAfterSlowSamples(t *testing.T) {
 	c.slowDownLeader()
 	for _, pair := range [][2]NodeID{{"n2", "n3"}, {"n3", "n2"}} {
 		r := c.nodes[pair[0]].r // they have not heard each other yet
-		old := r.facts()
+		old := r.pacing.facts()
 		for range 16 {
 			old.Now = c.now - 2*time.Second
 			stamp := pace.Stamp{SentAt: 1, Echo: old.Now - time.Second}

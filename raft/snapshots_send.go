@@ -68,7 +68,7 @@ func (r *replica) sendSnapshot(to *core.Progress) {
 	if o.reading > 0 {
 		o.retry.Postpone(r.Now) // the disk is the delay, and more reads would only add to it
 	}
-	if r.areChunksLost(&o.retry, to.ID) {
+	if r.pacing.areChunksLost(&o.retry, to.ID) {
 		o.next = o.received
 		o.probing = true
 		o.window.hasLost = true

@@ -245,7 +245,7 @@ func (s *solo) wait(d time.Duration) []Message {
 }
 
 // waitForReplies waits until the replies to what the node has just sent are overdue.
-func (s *solo) waitForReplies() []Message { return s.wait(s.node.r.replyTimeout() + 1) }
+func (s *solo) waitForReplies() []Message { return s.wait(s.node.r.pacing.replyTimeout() + 1) }
 
 // grantPreVotes has all peers grant the pre-vote that the node has just started, if any.
 func (s *solo) grantPreVotes() {

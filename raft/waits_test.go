@@ -12,7 +12,7 @@ import (
 // adoptRoundTrip gives a node the timeouts for a round trip.
 func (c *cluster) adoptRoundTrip(id NodeID, mean time.Duration) {
 	c.setRoundTrip(id, mean, 0)
-	c.nodes[id].r.setTimeouts()
+	c.nodes[id].r.pacing.setTimeouts()
 }
 
 // isolatedLeader returns a cluster whose leader n1 receives nothing from now on.
@@ -55,7 +55,9 @@ func TestLongerTimeoutProlongsNoWait(t *testing.T) {
 			c := newCluster(t, 3, 3, Settings{})
 			c.until("n3 is asked", sends(c, func(m Message) bool { return m.To == "n3" && !m.Quiet }))
 			r := c.nodes["n1"].r
-			return c, "n1", func() bool { return r.needsReply(r.Progress("n3"), core.AppendRequest{}) }
+			return c, "n1", func() bool {
+				return r.pacing.needsReply(r.Progress("n3"), core.AppendRequest{})
+			}
 		},
 		"for a new leader's first replies": func(t *testing.T) (*cluster, NodeID, func() bool) {
 			c := newCluster(t, 3, 3, Settings{})
