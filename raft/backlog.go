@@ -49,9 +49,9 @@ func (n *Node) Throttle(on bool) {
 // replaceHungLeader starts a transfer if the state machine hangs. If no node can take over, the
 // leader stays and tries again later.
 func (r *replica) replaceHungLeader() {
-	if r.backlog.isThrottled() && r.Now-r.backlog.waitsSince >= hungAfter && r.mayAppend() {
+	if r.backlog.isThrottled() && r.Now-r.backlog.waitsSince >= hungAfter && r.transfer.mayAppend() {
 		r.backlog.waitsSince = r.Now
-		_ = r.startTransfer("")
+		_ = r.transfer.start("")
 	}
 }
 

@@ -86,7 +86,7 @@ func (r *replica) mayStartChange(ch Change) bool {
 	if r.isPollingVoters() {
 		return false // the change in progress is about to be decided, so this one need not fail
 	}
-	return r.mayAppend()
+	return r.transfer.mayAppend()
 }
 
 // appendStep appends a configuration that answers no request.

@@ -50,7 +50,7 @@ func (r *replica) startMembershipChange(ch acceptedChange) {
 // continueMembershipChange takes the next step when the last one is committed. The first two cases
 // depend on the log alone, so a new leader completes what its predecessor has started.
 func (r *replica) continueMembershipChange() {
-	if !r.hasCommittedConfig() || !r.mayAppend() {
+	if !r.hasCommittedConfig() || !r.transfer.mayAppend() {
 		return
 	}
 	switch {

@@ -23,7 +23,7 @@ func (r *replica) nameSuccessor() {
 	for _, p := range r.Peers() {
 		// A follower that still replies is probably in the leader's minority. It would raise its
 		// term without a pre-vote, and could not win.
-		if r.IsSilent(p) && r.isEligibleTarget(p.ID) && !r.retirement.isRetiring(p.ID) {
+		if r.IsSilent(p) && r.transfer.isEligibleTarget(p.ID) && !r.retirement.isRetiring(p.ID) {
 			candidates = append(candidates, p)
 		}
 	}
