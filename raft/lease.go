@@ -33,6 +33,10 @@ type Promise struct {
 }
 
 type lease struct {
+	*base
+	pacing   *pacing
+	transfer *transfer
+
 	boundUntil time.Duration            // when the node's own promises expire
 	given      Promise                  // the last one in this term
 	until      map[NodeID]time.Duration // at the leader: how long each peer is certainly bound
@@ -53,12 +57,17 @@ func (l *lease) restore(saved Saved, now time.Duration) {
 	}
 }
 
+// reset starts over in a new role. The node's own promises stay: they bind it in every term.
+func (l *lease) reset() {
+	l.given = Promise{}
+	l.until = map[NodeID]time.Duration{}
+}
+
 // takeLeaseFree returns Update.LeaseFree for the next batch. The mark is set in the batch that
 // sends the first promise, so it is durable before that promise leaves. It is cleared when all
 // promises have expired, unless the node is configured for leases and so expects to promise again.
-func (r *replica) takeLeaseFree() *bool {
-	l := &r.lease
-	if l.marked && !r.settings.Leases && !l.binds(r.Now) {
+func (l *lease) takeLeaseFree() *bool {
+	if l.marked && !l.settings.Leases && !l.binds(l.Now) {
 		l.marked = false
 		l.given = Promise{}
 	}
@@ -74,58 +83,68 @@ func (r *replica) takeLeaseFree() *bool {
 func (l *lease) binds(now time.Duration) bool { return now < l.boundUntil }
 
 // promise returns the Promise of an outgoing message: a leader's request, or a follower's reply.
-func (r *replica) promise(to NodeID) Promise {
-	if r.Leading() != nil && r.settings.Leases {
-		return Promise{SentAt: r.Now, For: r.promiseDuration()}
+func (l *lease) promise(to NodeID) Promise {
+	if l.Leading() != nil && l.settings.Leases {
+		return Promise{SentAt: l.Now, For: l.promiseDuration()}
 	}
-	if r.follows(to) {
-		return r.lease.given
+	if l.follows(to) {
+		return l.given
 	}
 	return Promise{}
 }
 
 // promiseDuration returns how long a promise the leader asks for. The next replies should arrive
 // before the lease ends. A promise of up to an election timeout delays no election, so it is free.
-func (r *replica) promiseDuration() time.Duration {
-	untilRenewal := time.Duration(float64(r.pacing.replyTimeout()+r.Heartbeat) * MaxDrift)
-	return min(max(r.ElectionTimeout, untilRenewal), maxPromise)
+func (l *lease) promiseDuration() time.Duration {
+	untilRenewal := time.Duration(float64(l.pacing.replyTimeout()+l.Heartbeat) * MaxDrift)
+	return min(max(l.ElectionTimeout, untilRenewal), maxPromise)
 }
 
 // handlePromise handles the Promise of an incoming message.
-func (r *replica) handlePromise(m *Message) {
-	if m.Promise.For == 0 || m.Term != r.Term {
+func (l *lease) handlePromise(m *Message) {
+	if m.Promise.For == 0 || m.Term != l.Term {
 		return
 	}
-	if r.Leading() != nil {
-		r.extendLease(m.From, m.Promise)
-	} else if r.follows(m.From) && r.pacing.supportsLeader() {
-		r.makePromise(m.Promise)
+	if l.Leading() != nil {
+		l.extend(m.From, m.Promise)
+	} else if l.follows(m.From) && l.pacing.supportsLeader() {
+		l.makePromise(m.Promise)
 	}
 }
 
-// extendLease records a follower's promise, shortened by as much as its clock may be faster.
-func (r *replica) extendLease(from NodeID, p Promise) {
+// extend records a follower's promise, shortened by as much as its clock may be faster.
+func (l *lease) extend(from NodeID, p Promise) {
 	until := p.SentAt + time.Duration(float64(p.For)/MaxDrift)
-	r.lease.until[from] = max(r.lease.until[from], until)
+	l.until[from] = max(l.until[from], until)
 }
 
 // makePromise binds the follower as its leader asks, whatever its own Settings.Leases says.
-func (r *replica) makePromise(p Promise) {
-	l := &r.lease
+func (l *lease) makePromise(p Promise) {
 	p.For = min(p.For, maxPromise) // a longer promise would not survive a restart
-	l.boundUntil = max(l.boundUntil, r.Now+p.For)
-	r.ElectionAt = max(r.ElectionAt, l.boundUntil) // it may not vote for itself either
+	l.boundUntil = max(l.boundUntil, l.Now+p.For)
+	l.ElectionAt = max(l.ElectionAt, l.boundUntil) // it may not vote for itself either
 	l.given = p
 	l.marked = true
 }
 
+// isHeld reports whether the node knows, without a round trip, that it is the only leader.
+func (l *lease) isHeld() bool {
+	if l.Leading() == nil || !l.settings.Leases {
+		return false
+	}
+	if l.transfer.inProgress() {
+		return false // nodes vote for the target in spite of their promises
+	}
+	return l.Now < l.leasedUntil()
+}
+
 // leasedUntil returns how long a majority is bound, if the node leads. The leader itself need not
 // be: it cannot vote for another node without stepping down.
-func (r *replica) leasedUntil() time.Duration {
-	return core.Reached(r.Config, func(id NodeID) time.Duration {
-		if id == r.ID {
+func (l *lease) leasedUntil() time.Duration {
+	return core.Reached(l.Config, func(id NodeID) time.Duration {
+		if id == l.ID {
 			return math.MaxInt64
 		}
-		return r.lease.until[id]
+		return l.until[id]
 	})
 }

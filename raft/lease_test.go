@@ -43,12 +43,12 @@ func TestNoLeaseInATransfer(t *testing.T) {
 	c := newCluster(t, 3, 3, Settings{Leases: true})
 	c.partition("n2")
 	c.do("n1", func(n *Node) {
-		if !n.r.holdsLease() {
+		if !n.r.lease.isHeld() {
 			t.Fatal("there is no lease")
 		}
 		n.Change(c.now, Change{Kind: Lead, Nodes: []NodeID{"n2"}}, c.now+time.Second)
 		n.Take(c.now)
-		if n.r.holdsLease() {
+		if n.r.lease.isHeld() {
 			t.Error("there still is a lease")
 		}
 	})
