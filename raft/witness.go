@@ -23,50 +23,58 @@ import (
 // and a witness's log starts after the entry that makes it one. Any node whose log lacks commands
 // therefore knows that it is a witness.
 
-// witnesses has, at the leader, the last request that each witness got ahead of its heartbeat.
-type witnesses map[NodeID]urgentRequest
+type witnesses struct {
+	*base
+	lag *lag
+
+	// urgent has, at the leader, the last request that each witness got ahead of its heartbeat.
+	urgent map[NodeID]urgentRequest
+}
 
 type urgentRequest struct {
 	next     Index         // the witness's nextIndex
 	repeatAt time.Duration // when the same entries may be sent at once again
 }
 
-// witnessLimit returns the last index that the leader may send to a witness.
-func (r *replica) witnessLimit() Index {
-	if r.lag.isNewLeader() {
-		return r.Commit
+// reset starts over in a new role.
+func (w *witnesses) reset() { w.urgent = map[NodeID]urgentRequest{} }
+
+// limit returns the last index that the leader may send to a witness.
+func (w *witnesses) limit() Index {
+	if w.lag.isNewLeader() {
+		return w.Commit
 	}
-	shared := r.Log.Last()
-	decided := core.Reached(r.Config, func(id NodeID) Index {
-		match := r.Log.Last()
-		if id != r.ID && !r.Config.Witness(id) {
-			match = r.Progress(id).Match
+	shared := w.Log.Last()
+	decided := core.Reached(w.Config, func(id NodeID) Index {
+		match := w.Log.Last()
+		if id != w.ID && !w.Config.Witness(id) {
+			match = w.Progress(id).Match
 		}
-		if r.lag.isCaughtUp(id) {
+		if w.lag.isCaughtUp(id) {
 			shared = min(shared, match)
 		}
 		return match
 	})
-	return max(min(shared, decided), r.Commit)
+	return max(min(shared, decided), w.Commit)
 }
 
-// holdWitnessesBack makes the leader send one request at a time to a witness: at once if the
-// witness is needed to commit an entry, and otherwise with the next heartbeat.
-func (r *replica) holdWitnessesBack() {
-	for _, p := range r.Peers() {
-		if r.Config.Witness(p.ID) {
+// holdBack makes the leader send one request at a time to a witness: at once if the witness is
+// needed to commit an entry, and otherwise with the next heartbeat.
+func (w *witnesses) holdBack() {
+	for _, p := range w.Peers() {
+		if w.Config.Witness(p.ID) {
 			p.Probing = true
-			if r.needsUrgentRequest(p) {
-				r.witnesses[p.ID] = urgentRequest{p.Next, r.Now + r.Heartbeat}
-				r.SendSoon(p)
+			if w.needsUrgentRequest(p) {
+				w.urgent[p.ID] = urgentRequest{p.Next, w.Now + w.Heartbeat}
+				w.SendSoon(p)
 			}
 		}
 	}
 }
 
 // needsUrgentRequest reports whether a witness must get entries before its next heartbeat.
-func (r *replica) needsUrgentRequest(p *core.Progress) bool {
-	if last := r.witnessLimit(); last <= r.Commit || p.Next > last {
+func (w *witnesses) needsUrgentRequest(p *core.Progress) bool {
+	if last := w.limit(); last <= w.Commit || p.Next > last {
 		return false // its copy would commit nothing
 	}
 	if p.Paused {
@@ -74,37 +82,37 @@ func (r *replica) needsUrgentRequest(p *core.Progress) bool {
 	}
 	// A busy witness replies without taking the entries (backlog.go), and the network may duplicate
 	// a reply. If each such reply caused a request, the messages would multiply.
-	previous := r.witnesses[p.ID]
-	return p.Next != previous.next || r.Now >= previous.repeatAt
+	previous := w.urgent[p.ID]
+	return p.Next != previous.next || w.Now >= previous.repeatAt
 }
 
-// stripForWitnesses removes the commands, and the entries beyond witnessLimit, from requests to
-// witnesses. In place of the log up to the entry that makes it a witness, a node gets an empty
-// snapshot, once that entry is committed.
-func (r *replica) stripForWitnesses(messages []core.Message) {
-	if len(r.Config.Witnesses) == 0 {
+// stripRequests removes the commands, and the entries beyond the limit, from requests to witnesses.
+// In place of the log up to the entry that makes it a witness, a node gets an empty snapshot, once
+// that entry is committed.
+func (w *witnesses) stripRequests(messages []core.Message) {
+	if len(w.Config.Witnesses) == 0 {
 		return
 	}
 	for i, m := range messages {
 		request, ok := m.Body.(core.AppendRequest)
 		switch {
-		case !ok || !r.Config.Witness(m.To):
-		case m.Term != r.Term:
+		case !ok || !w.Config.Witness(m.To):
+		case m.Term != w.Term:
 			// This is an empty request from probeWitness, and the node has been deposed since. A
 			// snapshot could now have a later term than the message.
-		case request.PrevIndex >= r.Log.Base && r.ConfigAt(request.PrevIndex).Witness(m.To):
-			messages[i].Body = r.strip(request)
-		case r.ConfigAt(r.Applied).Witness(m.To):
-			messages[i].Body = r.emptySnapshot()
+		case request.PrevIndex >= w.Log.Base && w.ConfigAt(request.PrevIndex).Witness(m.To):
+			messages[i].Body = w.strip(request)
+		case w.ConfigAt(w.Applied).Witness(m.To):
+			messages[i].Body = w.emptySnapshot()
 		default:
 			messages[i].Body = core.AppendRequest{}
 		}
 	}
 }
 
-func (r *replica) strip(m core.AppendRequest) core.AppendRequest {
+func (w *witnesses) strip(m core.AppendRequest) core.AppendRequest {
 	entries := m.Entries
-	last := r.witnessLimit()
+	last := w.limit()
 	m.Entries = nil
 	for _, e := range entries {
 		if e.Index <= last {
@@ -112,4 +120,10 @@ func (r *replica) strip(m core.AppendRequest) core.AppendRequest {
 		}
 	}
 	return m
+}
+
+// emptySnapshot returns an InstallSnapshot that covers all applied entries and has no state. A
+// witness gets it in place of those entries.
+func (w *witnesses) emptySnapshot() any {
+	return InstallSnapshot{Index: w.Applied, Term: w.AppliedTerm(), Config: *w.ConfigAt(w.Applied)}
 }
