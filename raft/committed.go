@@ -151,7 +151,7 @@ func (c *committed) saved(u *Update) {
 // them, and on the term: with an earlier one, the node would take a deposed leader for a conflict.
 func (r *replica) storableCommit() Index {
 	c := &r.committed
-	if r.Term == c.savedTerm && r.Log.Base <= r.snapshotIndex() {
+	if r.Term == c.savedTerm && r.Log.Base <= r.snapshots.newestIndex() {
 		c.storable = min(r.Commit, r.Log.Durable)
 	}
 	return c.storable

@@ -159,7 +159,7 @@ func (r *replica) finishIfCaughtUp() {
 	if !r.recovery.waits || !r.hasRecoveryTerm() {
 		return
 	}
-	if r.Log.Base > r.snapshotIndex() {
+	if r.Log.Base > r.snapshots.newestIndex() {
 		return // the log starts from a leader's snapshot that is not stored yet
 	}
 	term, _ := r.Log.Term(r.Log.Durable)

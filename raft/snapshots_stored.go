@@ -180,15 +180,15 @@ func (s *snapshots) takeTransfers() *Transfers {
 func (n *Node) MaxStateBytes() int64 {
 	n.mu.Lock()
 	defer n.unlock()
-	return n.r.maxStateBytes()
+	return n.r.snapshots.maxStateBytes()
 }
 
 // maxStateBytes returns the size of the largest snapshot that the node accepts.
-func (r *replica) maxStateBytes() int64 {
+func (s *snapshots) maxStateBytes() int64 {
 	switch {
-	case r.settings.MaxStateBytes > 0:
-		return r.settings.MaxStateBytes
-	case r.snapshots.spools:
+	case s.settings.MaxStateBytes > 0:
+		return s.settings.MaxStateBytes
+	case s.spools:
 		return defaultStoredBytes
 	}
 	return MaxStateBytes
