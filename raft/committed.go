@@ -31,6 +31,10 @@ import (
 const commitDelay = time.Second
 
 type committed struct {
+	*base
+	backlog   *backlog
+	snapshots *snapshots
+
 	stored    Index         // in the storage, or in an update that has been handed out
 	storable  Index         // see storableCommit
 	dueAt     time.Duration // when storable is written alone; zero if it is not ahead of stored
@@ -57,31 +61,31 @@ func (e *ConflictError) Error() string {
 }
 
 // knownCommit returns the last index that the node has known to be committed, in any run.
-func (r *replica) knownCommit() Index { return max(r.Commit, r.committed.stored) }
+func (c *committed) knownCommit() Index { return max(c.Commit, c.stored) }
 
-// contradictsCommitted reports whether a log that has an entry must lack a committed one. Terms
-// never decrease along a log, which also decides some cases outside the node's committed entries.
-func (r *replica) contradictsCommitted(i Index, term Term) bool {
-	commit := r.knownCommit()
+// isContradictedBy reports whether a log that has an entry must lack a committed one. Terms never
+// decrease along a log, which also decides some cases outside the node's committed entries.
+func (c *committed) isContradictedBy(i Index, term Term) bool {
+	commit := c.knownCommit()
 	switch {
-	case i < r.Log.Base:
-		return term > r.Log.BaseTerm
+	case i < c.Log.Base:
+		return term > c.Log.BaseTerm
 	case i <= commit:
-		return !r.Log.Has(i, term)
+		return !c.Log.Has(i, term)
 	}
-	commitTerm, _ := r.Log.Term(commit)
+	commitTerm, _ := c.Log.Term(commit)
 	return term < commitTerm
 }
 
-// checkCommitted returns a *ConflictError if a valid message shows that its sender leads without a
-// committed entry. A leader of an earlier term may rightly lack one.
-func (r *replica) checkCommitted(m core.Message) error {
-	if m.Term < r.Term {
+// check returns a *ConflictError if a valid message shows that its sender leads without a committed
+// entry. A leader of an earlier term may rightly lack one.
+func (c *committed) check(m core.Message) error {
+	if m.Term < c.Term {
 		return nil
 	}
 	check := func(i Index, term Term) error {
-		if r.contradictsCommitted(i, term) {
-			return &ConflictError{Leader: m.From, Index: i, Term: term, Commit: r.knownCommit()}
+		if c.isContradictedBy(i, term) {
+			return &ConflictError{Leader: m.From, Index: i, Term: term, Commit: c.knownCommit()}
 		}
 		return nil
 	}
@@ -91,7 +95,7 @@ func (r *replica) checkCommitted(m core.Message) error {
 	case core.AppendRequest:
 		err := check(body.PrevIndex, body.PrevTerm)
 		for _, e := range body.Entries {
-			if err != nil || e.Index > r.knownCommit() {
+			if err != nil || e.Index > c.knownCommit() {
 				break
 			}
 			err = check(e.Index, e.Term)
@@ -104,39 +108,40 @@ func (r *replica) checkCommitted(m core.Message) error {
 // withholdsVote reports whether a message asks for a vote that §5.4.1 would grant, although the
 // candidate lacks a committed entry. That is no conflict: the candidate may only be a deposed
 // leader whose entries were never committed (Figure 8).
-func (r *replica) withholdsVote(m core.Message) bool {
+func (c *committed) withholdsVote(m core.Message) bool {
 	vote, isVote := m.Body.(core.VoteRequest)
 	if pre, isPreVote := m.Body.(PreVoteRequest); isPreVote {
 		vote, isVote = pre.Vote, true
 	}
-	if !isVote || m.Term < r.Term || !r.Log.UpToDate(vote.LastIndex, vote.LastTerm) {
+	if !isVote || m.Term < c.Term || !c.Log.UpToDate(vote.LastIndex, vote.LastTerm) {
 		return false // the usual rules reply
 	}
-	if !r.lacksCommitted(vote) {
+	if !c.lacksCommitted(vote) {
 		return false
 	}
 	// A candidate may lack a leader's snapshot although no voter has forgotten anything.
-	if r.committed.warnedIn != m.Term && !r.backlog.isRestoring() {
-		r.committed.warnedIn = m.Term
-		r.log(slog.LevelWarn, "no vote for a candidate that lacks committed entries: "+
+	if c.warnedIn != m.Term && !c.backlog.isRestoring() {
+		c.warnedIn = m.Term
+		c.log(slog.LevelWarn, "no vote for a candidate that lacks committed entries: "+
 			"if no leader is elected, this node may have their last copy",
-			"candidate", m.From, "last", vote.LastIndex, "commit", r.knownCommit())
+			"candidate", m.From, "last", vote.LastIndex, "commit", c.knownCommit())
 	}
 	return true
 }
 
 // lacksCommitted reports whether a candidate lacks an entry that the node knows to be committed,
 // from its own log or from the snapshot that it is restoring.
-func (r *replica) lacksCommitted(vote core.VoteRequest) bool {
-	if s := r.backlog.offeredSnapshot(); s != nil {
+func (c *committed) lacksCommitted(vote core.VoteRequest) bool {
+	if s := c.backlog.offeredSnapshot(); s != nil {
 		return vote.LastIndex < s.Index || vote.LastTerm < s.Term
 	}
-	return vote.LastIndex < r.knownCommit() || r.contradictsCommitted(vote.LastIndex, vote.LastTerm)
+	return vote.LastIndex < c.knownCommit() || c.isContradictedBy(vote.LastIndex, vote.LastTerm)
 }
 
 // restore resumes from a storage.
 func (c *committed) restore(saved Saved) {
-	*c = committed{stored: saved.Commit, savedTerm: saved.Term}
+	c.stored = saved.Commit
+	c.savedTerm = saved.Term
 }
 
 // saved records that an update is durable.
@@ -149,25 +154,23 @@ func (c *committed) saved(u *Update) {
 // storableCommit returns the last commit index that depends only on what is durable, so that a torn
 // update cannot separate the two. It depends on the entries, or on the snapshot that has replaced
 // them, and on the term: with an earlier one, the node would take a deposed leader for a conflict.
-func (r *replica) storableCommit() Index {
-	c := &r.committed
-	if r.Term == c.savedTerm && r.Log.Base <= r.snapshots.newestIndex() {
-		c.storable = min(r.Commit, r.Log.Durable)
+func (c *committed) storableCommit() Index {
+	if c.Term == c.savedTerm && c.Log.Base <= c.snapshots.newestIndex() {
+		c.storable = min(c.Commit, c.Log.Durable)
 	}
 	return c.storable
 }
 
-// takeCommit adds the commit index to an update that is otherwise complete. It costs a sync of its
-// own only if no other update has come for commitDelay.
-func (r *replica) takeCommit(u *Update) {
-	c := &r.committed
-	if r.storableCommit() <= c.stored {
+// take adds the commit index to an update that is otherwise complete. It costs a sync of its own
+// only if no other update has come for commitDelay.
+func (c *committed) take(u *Update) {
+	if c.storableCommit() <= c.stored {
 		return
 	}
 	if c.dueAt == 0 {
-		c.dueAt = r.Now + commitDelay
+		c.dueAt = c.Now + commitDelay
 	}
-	if !u.Empty() || r.Now >= c.dueAt {
+	if !u.Empty() || c.Now >= c.dueAt {
 		u.Commit = c.storable
 		c.stored = c.storable
 		c.dueAt = 0
@@ -179,7 +182,7 @@ func (r *replica) takeCommit(u *Update) {
 func (n *Node) FinalUpdate() (u Update) {
 	n.mu.Lock()
 	defer n.unlock()
-	if c := &n.r.committed; n.r.storableCommit() > c.stored {
+	if c := &n.r.committed; c.storableCommit() > c.stored {
 		u.Commit = c.storable
 		c.stored = c.storable
 	}

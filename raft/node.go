@@ -93,7 +93,7 @@ func (n *Node) Step(now time.Duration, m Message) error {
 	if err := n.r.check(&m); err != nil {
 		return err
 	}
-	if err := n.r.checkCommitted(m.Message); err != nil {
+	if err := n.r.committed.check(m.Message); err != nil {
 		n.failed = ErrUnknown
 		n.r.endAll(ErrUnknown)
 		return err
