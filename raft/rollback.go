@@ -19,6 +19,8 @@ import (
 // network that repeats old messages can give it the same inputs as in the forgotten run.
 
 type rollback struct {
+	*base
+
 	nonce    uint64 // chooses the place together with the seed
 	wasEmpty bool   // the storage had nothing when the node started
 	// The leader of the term earlierTerm had the entries up to earlierIndex before the node sent a
@@ -49,21 +51,20 @@ func (r *replica) beginTickets(run uint64) {
 }
 
 // recordLeadersLog records how far a message of the current term shows the leader's log to reach.
-func (r *replica) recordLeadersLog(m core.Message) {
-	b := &r.rollback
+func (b *rollback) recordLeadersLog(m core.Message) {
 	request, ok := m.Body.(core.AppendRequest)
 	if !ok || b.hasSent {
 		return
 	}
-	if b.earlierTerm < r.Term {
-		b.earlierTerm, b.earlierIndex = r.Term, 0
+	if b.earlierTerm < b.Term {
+		b.earlierTerm, b.earlierIndex = b.Term, 0
 	}
 	last := request.PrevIndex + Index(len(request.Entries))
 	b.earlierIndex = max(b.earlierIndex, last, request.Commit)
 }
 
 // recordSend must be called when the node sends a command to the leader.
-func (r *replica) recordSend() { r.rollback.hasSent = true }
+func (b *rollback) recordSend() { b.hasSent = true }
 
 // precedesCommands reports whether an entry existed before the node sent its first command.
 func (b *rollback) precedesCommands(e *Entry) bool {

@@ -62,12 +62,12 @@ func TestEntriesShownBeforeTheFirstCommand(t *testing.T) {
 	r := newReplica(Settings{ID: "n1", Members: []NodeID{"n1", "n2"}}.withDefaults(), Saved{}, 0)
 	show := func(term Term, request core.AppendRequest) {
 		r.Term = term
-		r.recordLeadersLog(core.Message{Body: request})
+		r.rollback.recordLeadersLog(core.Message{Body: request})
 	}
 	show(1, core.AppendRequest{PrevIndex: 20}) // the next leader replaces the end of this log
 	show(2, core.AppendRequest{PrevIndex: 6, Entries: make([]Entry, 2), Commit: 7})
 	show(2, core.AppendRequest{PrevIndex: 3})
-	r.recordSend()
+	r.rollback.recordSend()
 	show(2, core.AppendRequest{PrevIndex: 9})
 	for _, test := range []struct {
 		term  Term
