@@ -68,7 +68,7 @@ func (r *replica) startNextChange() {
 	if next.Kind == Lead {
 		r.startLeaderChange(next)
 	} else {
-		r.startMembershipChange(next)
+		r.membership.startChange(next)
 	}
 }
 
@@ -83,7 +83,7 @@ func (r *replica) mayStartChange(ch Change) bool {
 	if r.lag.isNewLeader() {
 		return false // it does not know yet which nodes are caught up
 	}
-	if r.isPollingVoters() {
+	if r.membership.isPollingVoters() {
 		return false // the change in progress is about to be decided, so this one need not fail
 	}
 	return r.transfer.mayAppend()

@@ -264,7 +264,9 @@ func TestRemovedLearner(t *testing.T) {
 	c.want("it is removed", nil, c.change("n1", 5*time.Second, Remove, "n4"))
 	c.run(5 * time.Second)
 	c.partition()
-	c.until("it knows that it is no member", func() bool { return !c.nodes["n4"].r.serves() })
+	c.until("it knows that it is no member", func() bool {
+		return !c.nodes["n4"].r.membership.serves()
+	})
 }
 
 // Followers that the quorum does not need still reply often enough to count as alive.

@@ -17,6 +17,9 @@ import (
 // until then they could not help to commit anything.
 
 type membership struct {
+	*base
+	lag *lag
+
 	change *membershipChange // at the leader: the change in progress
 	// outside says that a peer has reported this node as a non-member (NotMember).
 	outside bool
@@ -32,18 +35,24 @@ type membershipChange struct {
 	probeAt   time.Duration // when probeWitness may next send to that node
 }
 
-// startMembershipChange starts a change, or rejects it if another one is in progress.
-func (r *replica) startMembershipChange(ch acceptedChange) {
-	if r.membership.change != nil {
-		r.appendResult(*r.Config, ch, ErrChanging)
+// reset drops the change in progress in a new role.
+func (ms *membership) reset() {
+	ms.change = nil
+	ms.forgetNotMember() // a sole voter is elected without a message
+}
+
+// startChange starts a change, or rejects it if another one is in progress.
+func (ms *membership) startChange(ch acceptedChange) {
+	if ms.change != nil {
+		ms.appendResult(*ms.Config, ch, ErrChanging)
 		return
 	}
-	r.membership.change = &membershipChange{
-		acceptedChange: ch, startedAt: r.Now,
-		polledBy: r.Now + r.lag.window(), deadline: r.Now + r.settings.CatchUp,
+	ms.change = &membershipChange{
+		acceptedChange: ch, startedAt: ms.Now,
+		polledBy: ms.Now + ms.lag.window(), deadline: ms.Now + ms.settings.CatchUp,
 	}
-	for _, p := range r.Peers() {
-		r.SendSoon(p) // for isReadyFor
+	for _, p := range ms.Peers() {
+		ms.SendSoon(p) // for isReadyFor
 	}
 }
 
@@ -55,107 +64,112 @@ func (r *replica) continueMembershipChange() {
 	}
 	switch {
 	case len(r.Config.Outgoing) > 0:
-		r.leaveJointConfig()
+		r.membership.leaveJointConfig()
 	case !r.Config.Votes(r.ID):
 		r.resignLeadership()
 	case r.membership.change != nil:
-		r.advanceMembershipChange(r.membership.change)
+		r.membership.advanceChange(r.membership.change)
 	}
 }
 
 // leaveJointConfig appends C', which follows the committed joint configuration.
-func (r *replica) leaveJointConfig() {
-	next := *r.Config
+func (ms *membership) leaveJointConfig() {
+	next := *ms.Config
 	next.Outgoing = nil
-	r.appendStep(withAddresses(next, nil))
+	ms.appendStep(withAddresses(next, nil))
 }
 
-// advanceMembershipChange takes a step from the current configuration, which is committed and not
-// joint, toward the requested one.
-func (r *replica) advanceMembershipChange(ch *membershipChange) {
-	current := r.Config
+// advanceChange takes a step from the current configuration, which is committed and not joint,
+// toward the requested one.
+func (ms *membership) advanceChange(ch *membershipChange) {
+	current := ms.Config
 	target, refused := applyChange(current, ch.Change)
 	if refused != "" {
-		r.finishMembershipChange(*current, refused)
+		ms.finishChange(*current, refused)
 		return
 	}
 	newVoters := except(target.Voters, current.Voters)
 	if len(newVoters) == 0 && len(target.Voters) == len(current.Voters) {
 		// The quorums stay the same: one step is enough.
-		r.finishMembershipChange(withAddresses(target, ch.Addresses), "")
+		ms.finishChange(withAddresses(target, ch.Addresses), "")
 		return
 	}
 	nonMembers := except(newVoters, current.Learners)
 	switch {
 	case len(nonMembers) > 0 && ch.awaitsWitness():
-		r.waitForCatchUp(ch)
+		ms.waitForCatchUp(ch)
 	case len(nonMembers) > 0:
-		r.addAsLearners(nonMembers, target.Witnesses, ch.Addresses)
-	case !r.isReadyFor(&target, newVoters):
-		r.waitForCatchUp(ch)
+		ms.addAsLearners(nonMembers, target.Witnesses, ch.Addresses)
+	case !ms.isReadyFor(&target, newVoters):
+		ms.waitForCatchUp(ch)
 	default:
 		target.Outgoing = current.Voters
-		r.finishMembershipChange(withAddresses(target, ch.Addresses), "")
+		ms.finishChange(withAddresses(target, ch.Addresses), "")
 	}
 }
 
 // addAsLearners appends the first step. A future witness is recorded as one already, because it
 // receives a log without commands from now on.
-func (r *replica) addAsLearners(ids, witnesses []NodeID, addresses map[NodeID]string) {
-	next := *r.Config
+func (ms *membership) addAsLearners(ids, witnesses []NodeID, addresses map[NodeID]string) {
+	next := *ms.Config
 	next.Learners = slices.Concat(next.Learners, ids)
 	next.Witnesses = witnesses
-	r.appendStep(withAddresses(next, addresses))
+	ms.appendStep(withAddresses(next, addresses))
 }
 
 // isReadyFor reports whether the cluster would go on committing under the target configuration. A
 // node counts only if it has replied since the change started, because one that has just crashed
 // still looks caught up.
-func (r *replica) isReadyFor(target *Configuration, newVoters []NodeID) bool {
+func (ms *membership) isReadyFor(target *Configuration, newVoters []NodeID) bool {
 	isHealthy := func(id NodeID) bool {
-		if id == r.ID {
+		if id == ms.ID {
 			return true
 		}
-		return r.lag.isCaughtUp(id) && !r.awaitsReplyFrom(r.Progress(id))
+		return ms.lag.isCaughtUp(id) && !ms.awaitsReplyFrom(ms.Progress(id))
 	}
 	for _, id := range newVoters {
 		if !isHealthy(id) {
 			return false
 		}
-		if !r.hasRecovered(r.Progress(id)) {
+		if !ms.hasRecovered(ms.Progress(id)) {
 			return false // it would wait for a leader that cannot be elected without it
 		}
 	}
 	return target.Quorum(isHealthy) // a removal must not leave too few healthy voters
 }
 
+// awaitsReplyFrom reports whether the change in progress has yet to learn that a peer is alive.
+func (ms *membership) awaitsReplyFrom(p *core.Progress) bool {
+	return ms.change != nil && p.HeardAt < ms.change.startedAt
+}
+
 // hasRecovered reports whether a learner has all that it may need before it votes (recovery.go): an
 // entry of the leader's term, and the current configuration.
-func (r *replica) hasRecovered(p *core.Progress) bool {
-	term, _ := r.Log.Term(p.Match)
-	return term == r.Term && p.Match >= r.Config.Index
+func (ms *membership) hasRecovered(p *core.Progress) bool {
+	term, _ := ms.Log.Term(p.Match)
+	return term == ms.Term && p.Match >= ms.Config.Index
 }
 
 // isPollingVoters reports whether the change in progress has started so recently that replies for
 // isReadyFor may still be on their way.
-func (r *replica) isPollingVoters() bool {
-	ch := r.membership.change
-	return ch != nil && r.Now < ch.polledBy
+func (ms *membership) isPollingVoters() bool {
+	ch := ms.change
+	return ch != nil && ms.Now < ch.polledBy
 }
 
 // waitForCatchUp rejects the change once its deadline has passed. New learners stay learners.
-func (r *replica) waitForCatchUp(ch *membershipChange) {
-	if r.Now >= ch.deadline {
-		r.finishMembershipChange(*r.Config, ErrBehind)
+func (ms *membership) waitForCatchUp(ch *membershipChange) {
+	if ms.Now >= ch.deadline {
+		ms.finishChange(*ms.Config, ErrBehind)
 	}
 }
 
-// finishMembershipChange appends the configuration that answers the change in progress. If that one
-// is joint, the proposer withholds the outcome until C' is committed too (proposals.go).
-func (r *replica) finishMembershipChange(config Configuration, refused Refusal) {
-	ch := r.membership.change.acceptedChange
-	r.membership.change = nil
-	r.appendResult(config, ch, refused)
+// finishChange appends the configuration that answers the change in progress. If that one is joint,
+// the proposer withholds the outcome until C' is committed too (proposals.go).
+func (ms *membership) finishChange(config Configuration, refused Refusal) {
+	ch := ms.change.acceptedChange
+	ms.change = nil
+	ms.appendResult(config, ch, refused)
 }
 
 // awaitsWitness reports whether the change adds a witness that has not responded yet. The
@@ -166,32 +180,32 @@ func (ch *membershipChange) awaitsWitness() bool {
 }
 
 // probeWitness sends heartbeats to a future witness until it responds.
-func (r *replica) probeWitness() {
-	ch := r.membership.change
-	if ch == nil || !ch.awaitsWitness() || ch.first() == r.ID {
+func (ms *membership) probeWitness() {
+	ch := ms.change
+	if ch == nil || !ch.awaitsWitness() || ch.first() == ms.ID {
 		return
 	}
-	if r.Now >= ch.probeAt {
-		ch.probeAt = r.Now + r.Heartbeat
-		r.Send(ch.first(), core.AppendRequest{})
+	if ms.Now >= ch.probeAt {
+		ch.probeAt = ms.Now + ms.Heartbeat
+		ms.Send(ch.first(), core.AppendRequest{})
 	}
 }
 
 // recordResponse records a message from the node that the change in progress names.
-func (r *replica) recordResponse(from NodeID) {
-	if ch := r.membership.change; ch != nil && from == ch.first() {
+func (ms *membership) recordResponse(from NodeID) {
+	if ch := ms.change; ch != nil && from == ch.first() {
 		ch.responded = true
 	}
 }
 
 // dropRemovedPeers stops the replication to former members, once their removal is committed and
 // they have had the time to receive it.
-func (r *replica) dropRemovedPeers() {
-	leader := r.Leading()
-	if leader == nil || min(r.Commit, r.lag.requiredIndex()) < r.Config.Index {
+func (ms *membership) dropRemovedPeers() {
+	leader := ms.Leading()
+	if leader == nil || min(ms.Commit, ms.lag.requiredIndex()) < ms.Config.Index {
 		return
 	}
-	isRemoved := func(p *core.Progress) bool { return !r.Config.Member(p.ID) }
+	isRemoved := func(p *core.Progress) bool { return !ms.Config.Member(p.ID) }
 	leader.Peers = slices.DeleteFunc(leader.Peers, isRemoved)
 }
 
@@ -211,20 +225,25 @@ func (r *replica) handleNotMember(m core.Message) {
 	r.membership.outside = true
 }
 
+// serves reports whether the node accepts client requests: it is a member that stores the state.
+func (ms *membership) serves() bool {
+	return ms.Config.Member(ms.ID) && !ms.Config.Witness(ms.ID) && !ms.outside
+}
+
 // forgetNotMember must be called whenever the node may have found a leader, or have become one.
-func (r *replica) forgetNotMember() {
-	if r.LeaderID() != "" {
-		r.membership.outside = false
+func (ms *membership) forgetNotMember() {
+	if ms.LeaderID() != "" {
+		ms.outside = false
 	}
 }
 
 // notifyNonMember replies with NotMember if the sender is not in the committed configuration.
-func (r *replica) notifyNonMember(m core.Message) {
-	if r.Config.Member(m.From) {
+func (ms *membership) notifyNonMember(m core.Message) {
+	if ms.Config.Member(m.From) {
 		return
 	}
-	leader := r.LeaderID()
-	if leader == "" || r.Commit < r.Config.Index {
+	leader := ms.LeaderID()
+	if leader == "" || ms.Commit < ms.Config.Index {
 		return // this node's configuration may be out of date, or may still be overwritten
 	}
 	if m.From == leader {
@@ -234,7 +253,7 @@ func (r *replica) notifyNonMember(m core.Message) {
 	case NotMember, core.StaleReply:
 		return // two nodes would reply to each other forever
 	}
-	r.Send(m.From, NotMember{})
+	ms.Send(m.From, NotMember{})
 }
 
 // applyChange returns the configuration to which a change leads from one that is not joint, and the
@@ -325,13 +344,13 @@ func checkTarget(target Configuration) Refusal {
 // configurations may follow the one in which it votes, because a change that has nothing to do
 // appends a copy. A restart resets Commit, so a removed voter may campaign again. That is safe,
 // because votes are always counted in the latest configuration.
-func (r *replica) electable() bool {
-	if r.Config.Witness(r.ID) {
+func (ms *membership) electable() bool {
+	if ms.Config.Witness(ms.ID) {
 		return false
 	}
-	committed := r.ConfigAt(r.Commit).Index
-	for _, config := range r.Configs {
-		if config.Index >= committed && config.Votes(r.ID) {
+	committed := ms.ConfigAt(ms.Commit).Index
+	for _, config := range ms.Configs {
+		if config.Index >= committed && config.Votes(ms.ID) {
 			return true
 		}
 	}

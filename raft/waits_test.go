@@ -77,7 +77,7 @@ func TestLongerTimeoutProlongsNoWait(t *testing.T) {
 		"for the voters before a change": func(t *testing.T) (*cluster, NodeID, func() bool) {
 			c := isolatedLeader(t, 3)
 			c.change("n1", time.Second, Remove, "n3")
-			return c, "n1", func() bool { return !c.nodes["n1"].r.isPollingVoters() }
+			return c, "n1", func() bool { return !c.nodes["n1"].r.membership.isPollingVoters() }
 		},
 		"before a witness is probed again": func(t *testing.T) (*cluster, NodeID, func() bool) {
 			c := isolatedLeader(t, 2)
