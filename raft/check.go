@@ -36,7 +36,7 @@ func (r *replica) check(m *Message) error {
 func (r *replica) checkCore(m core.Message) error {
 	switch body := m.Body.(type) {
 	case core.AppendRequest:
-		return errors.Join(r.checkLeader(m), r.checkAppend(body, m.Term))
+		return errors.Join(r.checkLeader(m), checkAppend(body, m.Term))
 	case core.AppendReply:
 		if m.Term == r.Term && r.Leading() != nil && body.Match > r.Log.Last() {
 			return fmt.Errorf("match %d is beyond the end of the log", body.Match)
@@ -58,7 +58,7 @@ func (r *replica) checkLeader(m core.Message) error {
 }
 
 // checkAppend refuses an invalid log position, and entries that are not consecutive.
-func (r *replica) checkAppend(m core.AppendRequest, now Term) error {
+func checkAppend(m core.AppendRequest, now Term) error {
 	if (m.PrevIndex == 0) != (m.PrevTerm == 0) || m.PrevTerm > now || m.PrevIndex > maxNumber || m.Commit > maxNumber {
 		return fmt.Errorf("invalid log position: previous index %d, previous term %d, commit %d",
 			m.PrevIndex, m.PrevTerm, m.Commit)

@@ -58,7 +58,9 @@ func (n *Node) Status() Status {
 		Requests: r.requests, Failed: n.failed != nil,
 	}
 	s.Role, s.Leader = r.role()
-	r.fillStatus(&s)
+	s.Snapshot = r.snapshots.newestIndex()
+	r.pacing.fillNetwork(&s)
+	r.fillRecovery(&s)
 	return s
 }
 
