@@ -33,10 +33,11 @@ func sourceFiles(t *testing.T, dir string) (paths []string) {
 	return paths
 }
 
-// An extension's private fields are used only in its own files and in the two connecting ones, and
-// only pacing.go imports package pace.
+// The compiler limits what an extension may call (connect), but hides no field within a package.
+// An extension's private fields are used only in its own files and in extensions.go, and only
+// pacing.go imports package pace.
 func TestExtensionsKeepTheirFields(t *testing.T) {
-	connecting, shared := []string{"extensions", "pacing"}, []string{"base", "extensions", "node"}
+	shared := []string{"base", "extensions", "node"}
 	pkg := typecheck.Load(t)
 	at := func(p token.Pos) string { return extensionOf(pkg.Positions.Position(p).Filename) }
 	for use, object := range pkg.Uses {
@@ -45,14 +46,10 @@ func TestExtensionsKeepTheirFields(t *testing.T) {
 			t.Errorf("%v: only pacing.go may use package pace", where)
 		}
 		field, ok := object.(*types.Var)
-		if !ok || !field.IsField() || field.Exported() || slices.Contains(connecting, user) {
+		if !ok || !field.IsField() || field.Exported() || user == "extensions" {
 			continue
 		}
-		owner := at(field.Pos())
-		if state := namedType(field.Type()); owner == "extensions" && state != nil {
-			owner = at(state.Pos()) // a field of replica that holds the state of an extension
-		}
-		if owner != user && !slices.Contains(shared, owner) {
+		if owner := at(field.Pos()); owner != user && !slices.Contains(shared, owner) {
 			t.Errorf("%v: the field %s belongs to %s.go", where, field.Name(), owner)
 		}
 	}
@@ -79,17 +76,6 @@ func wantOneCaller(t *testing.T, method, gate string) {
 	if len(callers) != 1 || !strings.Contains(callers[0], " "+gate+"(") {
 		t.Errorf("only %s may call %s, but these do: %q", gate, method, callers)
 	}
-}
-
-// namedType returns the private type of a field or of its elements, or nil if it has none.
-func namedType(t types.Type) *types.TypeName {
-	if slice, ok := t.(*types.Slice); ok {
-		t = slice.Elem()
-	}
-	if named, ok := t.(*types.Named); ok && !named.Obj().Exported() {
-		return named.Obj()
-	}
-	return nil
 }
 
 // packageComment returns the text of doc.go.

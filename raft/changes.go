@@ -47,6 +47,10 @@ const (
 	Retire ChangeKind = "retire"
 )
 
+type changes struct {
+	accepted []acceptedChange // at the leader: not started yet
+}
+
 // acceptedChange is a change that the leader has accepted. Commands go on while it waits to start.
 type acceptedChange struct {
 	Change
@@ -55,16 +59,16 @@ type acceptedChange struct {
 
 // acceptChange queues a change at the leader.
 func (r *replica) acceptChange(ch Change, id core.RequestID) {
-	r.changes = append(r.changes, acceptedChange{ch, id})
+	r.changes.accepted = append(r.changes.accepted, acceptedChange{ch, id})
 }
 
 // startNextChange starts the oldest accepted change, if the leader is ready for it.
 func (r *replica) startNextChange() {
-	if len(r.changes) == 0 || !r.mayStartChange(r.changes[0].Change) {
+	if len(r.changes.accepted) == 0 || !r.mayStartChange(r.changes.accepted[0].Change) {
 		return
 	}
-	next := r.changes[0]
-	r.changes = r.changes[1:]
+	next := r.changes.accepted[0]
+	r.changes.accepted = r.changes.accepted[1:]
 	if next.Kind == Lead {
 		r.startLeaderChange(next)
 	} else {
