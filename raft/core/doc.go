@@ -11,11 +11,12 @@
 //	core.go           "State", and "Rules for Servers: All Servers"
 //	election.go       "RequestVote RPC", and the rules for followers and candidates
 //	replication.go    "AppendEntries RPC", and the rules for leaders
+//	flow.go           "decrement nextIndex and retry", in nextAfterRejection
 //	log.go            the log
 //	configuration.go  quorums
 //
-// You can skip the rest on a first reading: membership changes (§6, in configuration.go), flow
-// control (flow.go), and the hooks for extensions (extension.go).
+// You can skip the rest on a first reading: membership changes (§6, in configuration.go), the
+// limits on what a leader sends (in flow.go), and the hooks for extensions (extension.go).
 //
 // Where each rule of Figure 2 is:
 //
@@ -28,7 +29,8 @@
 //	all servers           TakeCommitted returns the entries to apply; Step adopts a later term
 //	followers             Tick, handleVoteRequest, HearLeader
 //	candidates            Tick, StartElection, countVote, HearLeader
-//	leaders               becomeLeader, Append, replicate, handleAppendReply, CommitTo
+//	leaders               becomeLeader, Append, replicate, handleAppendReply,
+//	                      nextAfterRejection, CommitTo
 //
 // The tests are worth reading too: core_test.go runs three nodes in 30 lines, figure2_test.go
 // checks the rules one by one, and figure3_test.go checks the safety properties under faults.

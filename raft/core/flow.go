@@ -5,9 +5,9 @@ import (
 	"time"
 )
 
-// Flow control: how much a leader sends to a peer at a time. Skip this file on a first reading. A
-// literal reading of Figure 2 sends one AppendRequest, waits for the reply, and after a rejection
-// retries one entry further back. That is correct but slow, so this code differs in three ways:
+// Flow control: how much a leader sends to a peer at a time, and from where. A literal reading of
+// Figure 2 sends one AppendRequest, waits for the reply, and after a rejection retries one entry
+// further back (nextAfterRejection). That is correct but slow, so this code differs in three ways:
 //
 //   - Requests are pipelined, up to a limit on the unacknowledged bytes.
 //   - The core sends entries again only on evidence that they were lost. While the leader waits
