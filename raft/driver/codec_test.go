@@ -4,6 +4,8 @@ import (
 	"errors"
 	"testing"
 	"time"
+
+	"maelraft/raft/internal/jsoncodec"
 )
 
 func TestPlainQueriesAreCopiedByAssignment(t *testing.T) {
@@ -17,7 +19,7 @@ func TestPlainQueriesAreCopiedByAssignment(t *testing.T) {
 	if !(Codec[exact]{}).copiesByAssignment(nil) {
 		t.Error("a type that JSON carries is decoded")
 	}
-	if !(Codec[lossy]{Encode: marshalUTF8[lossy]}).copiesByAssignment(nil) {
+	if !(Codec[lossy]{Encode: jsoncodec.Marshal[lossy]}).copiesByAssignment(nil) {
 		t.Error("a type with a custom codec is decoded")
 	}
 

@@ -1,4 +1,6 @@
-package driver
+// Package jsoncodec is encoding/json without its silent losses. It is the default codec of package
+// driver, whose function JSON documents the guarantees.
+package jsoncodec
 
 import (
 	"bytes"
@@ -12,25 +14,13 @@ import (
 	"maelraft/internal/utf8json"
 )
 
-// JSON returns the codec that the zero Codec stands for: encoding/json, without its silent losses.
-// Both functions are safe for concurrent use.
-//
-// Encode fails unless Decode returns the same value. It ignores fields with the tag `json:"-"`, the
-// difference between nil and empty, and the Go type of a value in an interface. It trusts a type
-// that has its own encoding methods. It leaves out a zero field whose JSON is not empty, such as a
-// time.Time, so that a version of the program without that field can decode the value.
-//
-// Decode fails on a field that C lacks, unless its value is null, false, zero or empty. A newer
-// version of the program has set that field, and executes the command differently.
-//
-// A json.RawMessage arrives as equivalent JSON, not as the same bytes. A zero field cannot be left
-// out if it is inside a type with its own JSON methods, or if the value would be decoded
-// differently without it. Make such a new field a pointer.
-func JSON[C any]() Codec[C] {
-	exact := isExact(reflect.TypeFor[C](), 0)
+// Encoder returns a function that encodes a value, and fails unless Decode returns the same one. If
+// Decode fails, the error wraps errUnreadable. The function is safe for concurrent use.
+func Encoder[C any](errUnreadable error) func(C) ([]byte, error) {
+	exact := IsExact(reflect.TypeFor[C]())
 	hasZerosToOmit := mayLookSet(reflect.TypeFor[C](), 0)
-	encode := func(value C) ([]byte, error) {
-		text, err := marshalUTF8(value)
+	return func(value C) ([]byte, error) {
+		text, err := Marshal(value)
 		if err == nil && bytes.Contains(text, []byte(`\u`)) {
 			text, err = marshalUnescaped(value)
 		}
@@ -40,9 +30,9 @@ func JSON[C any]() Codec[C] {
 		if err != nil || exact {
 			return text, err
 		}
-		decoded, err := decodeKnownFields[C](text)
+		decoded, err := Decode[C](text)
 		if err != nil {
-			return nil, fmt.Errorf("%w: %w", ErrUnreadable, err)
+			return nil, fmt.Errorf("%w: %w", errUnreadable, err)
 		}
 		// The copy is not addressable, like the value that json.Marshal has seen.
 		sent, got := reflect.ValueOf([1]C{value}), reflect.ValueOf([1]C{decoded})
@@ -51,11 +41,10 @@ func JSON[C any]() Codec[C] {
 		}
 		return text, nil
 	}
-	return Codec[C]{Encode: encode, Decode: decodeKnownFields[C]}
 }
 
-// marshalUTF8 is json.Marshal, but fails on a string that is not UTF-8.
-func marshalUTF8[C any](value C) ([]byte, error) {
+// Marshal is json.Marshal, but fails on a string that is not UTF-8.
+func Marshal[C any](value C) ([]byte, error) {
 	text, err := json.Marshal(value)
 	if err != nil {
 		return nil, err
@@ -76,15 +65,16 @@ func marshalUnescaped(value any) ([]byte, error) {
 	return bytes.TrimSuffix(text.Bytes(), []byte("\n")), err
 }
 
-func unmarshal[C any](text []byte) (value C, err error) {
+// Unmarshal is json.Unmarshal into a new value.
+func Unmarshal[C any](text []byte) (value C, err error) {
 	err = json.Unmarshal(text, &value)
 	return value, err
 }
 
-// decodeKnownFields is json.Unmarshal, but fails on an unknown field that is set.
-func decodeKnownFields[C any](text []byte) (C, error) {
+// Decode is json.Unmarshal, but fails on an unknown field that is set.
+func Decode[C any](text []byte) (C, error) {
 	if bytes.IndexByte(text, '{') < 0 {
-		return unmarshal[C](text) // it has no fields
+		return Unmarshal[C](text) // it has no fields
 	}
 	var value C
 	decoder := json.NewDecoder(bytes.NewReader(text))
@@ -92,7 +82,7 @@ func decodeKnownFields[C any](text []byte) (C, error) {
 	if decoder.Decode(&value) == nil && decoder.InputOffset() == int64(len(text)) {
 		return value, nil
 	}
-	value, err := unmarshal[C](text)
+	value, err := Unmarshal[C](text)
 	if err != nil {
 		return value, err
 	}

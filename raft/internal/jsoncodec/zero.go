@@ -1,4 +1,4 @@
-package driver
+package jsoncodec
 
 import (
 	"bytes"
@@ -10,7 +10,7 @@ import (
 )
 
 // A version of the program that lacks a field can tell only from the JSON whether it is set. The
-// default codec therefore leaves out zero fields that look set, such as a time.Time or an array.
+// codec therefore leaves out zero fields that look set, such as a time.Time or an array.
 
 // mayLookSet reports whether a type may contain a zero value whose JSON is not empty.
 func mayLookSet(t reflect.Type, depth int) bool {
@@ -39,8 +39,8 @@ func omitZeros[C any](value C, text []byte) []byte {
 	if len(short) == len(text) {
 		return text
 	}
-	want, wantErr := unmarshal[C](text)
-	got, err := unmarshal[C](short)
+	want, wantErr := Unmarshal[C](text)
+	got, err := Unmarshal[C](short)
 	if wantErr != nil || err != nil || !reflect.DeepEqual(got, want) {
 		return text
 	}

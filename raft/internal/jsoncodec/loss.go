@@ -1,4 +1,4 @@
-package driver
+package jsoncodec
 
 import (
 	"encoding/json"
@@ -14,13 +14,15 @@ import (
 	"maelraft/internal/optional"
 )
 
-// The default codec finds what JSON loses by decoding each value and comparing it with the
+// The codec finds what JSON loses by decoding each value and comparing it with the
 // original. Most command types cannot lose anything, and skip that.
 
 // maxExactDepth ends the inspection of a recursive type, whose values may be too deep to decode.
 const maxExactDepth = 16
 
-// isExact reports whether JSON carries every value of a type, provided that its strings are UTF-8.
+// IsExact reports whether JSON carries every value of a type, provided that its strings are UTF-8.
+func IsExact(t reflect.Type) bool { return isExact(t, 0) }
+
 func isExact(t reflect.Type, depth int) bool {
 	if depth > maxExactDepth || encodingOf(t) != (ownEncoding{}) {
 		return false
