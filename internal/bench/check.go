@@ -130,7 +130,7 @@ func (r CheckResult) answer() summary.Answer {
 	return a
 }
 
-// remarks returns report.Result.Remarks for all histories together.
+// remarks returns summary.Remarks for all histories together.
 func (r CheckResult) remarks() []string {
 	var sum result.Result
 	for _, h := range r.Histories {

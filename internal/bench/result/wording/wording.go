@@ -35,7 +35,7 @@ const KeyFlag = "--key-field"
 func IsAboutKeys(remark string) bool { return strings.Contains(remark, KeyFlag) }
 
 // StoreError says that a file of the store could not be written. The documentation of
-// report.Result.StoreErrors promises that the text starts with the name.
+// result.Result.StoreErrors promises that the text starts with the name.
 func StoreError(file string, err error) string {
 	return fmt.Sprintf("%s could not be written: %v", file, err)
 }
