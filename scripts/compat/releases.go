@@ -1,6 +1,6 @@
 // Package compat checks the promises to users: the data of every release still opens, and what
 // follows the manual of the latest one still works. README.md describes the checks, and how to add
-// a release. This package is for maelraft's own use.
+// a release.
 package compat
 
 import (

@@ -1,7 +1,6 @@
 // Package deploy contains only tests of the files beside it: a systemd unit, a Dockerfile and a
 // Kubernetes manifest. The tests read the command lines and probes out of those files, and run them
-// as processes on loopback addresses. See docs/cluster/deploy.md. This package is for maelraft's
-// own use.
+// as processes on loopback addresses. See docs/cluster/deploy.md.
 //
 // The tests start, grow, restart, rescue and restore clusters, with TLS. For Kubernetes they paste
 // the manual's commands into a shell, in their order, with a stand-in for kubectl, the StatefulSet

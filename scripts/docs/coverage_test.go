@@ -1,8 +1,7 @@
 package docs
 
 import (
-	"go/parser"
-	"go/token"
+	"maps"
 	"path"
 	"regexp"
 	"slices"
@@ -31,44 +30,21 @@ func TestTroubleshootingHasEveryAlertAndCapitalizedLogLine(t *testing.T) {
 	}
 }
 
-func TestEachPackageIsListedOrSaysThatItIsNotForUsers(t *testing.T) {
-	notice := regexp.MustCompile(`This package is for (maelraft's own use|readers)\.`)
-	listed := map[string]bool{}
+func TestOnlyPackagesForUsersCanBeImported(t *testing.T) {
+	want := []string{"kv/counter", "kv/logs", "kv/set", "kv/txn", "maelstrom/minimal"}
 	row := regexp.MustCompile("(?m)^\\| `maelraft/([\\w/]+)` \\|")
 	for _, m := range row.FindAllStringSubmatch(readFile(t, root, "docs/library/library.md"), -1) {
-		listed[m[1]] = true
+		want = append(want, m[1])
 	}
-	comments := packageComments(t)
-	for dir, comment := range comments {
-		first, _, _ := strings.Cut(comment, "\n\n")
-		if hasNotice := notice.MatchString(withoutLayout(first)); hasNotice == listed[dir] {
-			t.Errorf("%s: listed in docs/library/library.md: %v; its first paragraph has %q: %v",
-				dir, listed[dir], notice, hasNotice)
-		}
-	}
-	for dir := range listed {
-		if _, exists := comments[dir]; !exists {
-			t.Errorf("docs/library/library.md lists %s, which is no importable package", dir)
-		}
-	}
-}
-
-// packageComments returns the comment of each package that another module can import, by directory.
-func packageComments(t *testing.T) map[string]string {
-	comments := map[string]string{}
-	notImportable := regexp.MustCompile(`(^|/)(internal|testdata)/|_test\.go$`)
+	notImportable := regexp.MustCompile(`^(scripts/|main\.go)|(^|/)(internal|testdata)/|_test\.go$`)
+	got := map[string]bool{}
 	for _, file := range sourceFiles(t, root, ".go") {
-		if notImportable.MatchString(file) {
-			continue
-		}
-		const mode = parser.PackageClauseOnly | parser.ParseComments
-		tree, err := parser.ParseFile(token.NewFileSet(), file, readFile(t, root, file), mode)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if tree.Name.Name != "main" {
-			comments[path.Dir(file)] += tree.Doc.Text()
+		if !notImportable.MatchString(file) {
+			got[path.Dir(file)] = true
 		}
 	}
-	return comments
+	slices.Sort(want)
+	if found := slices.Sorted(maps.Keys(got)); !slices.Equal(found, want) {
+		t.Errorf("these can be imported:\n%s\nbut these are for users:\n%s", found, want)
+	}
 }

@@ -1,4 +1,4 @@
-// Package docs holds the tests of the manual. This package is for maelraft's own use.
+// Package docs holds the tests of the manual.
 //
 // Make test checks the links, the pages that comments and messages name, the list of packages and
 // the troubleshooting page. It also replays the pages whose commands end at once. The other tests

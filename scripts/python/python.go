@@ -1,5 +1,4 @@
-// Package python finds the interpreter for tests that run nodes written in Python. This package is
-// for maelraft's own use.
+// Package python finds the interpreter for tests that run nodes written in Python.
 package python
 
 import (

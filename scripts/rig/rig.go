@@ -1,7 +1,6 @@
 // Package rig runs maelraft as an operator does: as processes on loopback addresses, with clients
 // that use HTTP. It needs no root. The checks of upgrades, replacements, deployments and operators'
-// mistakes share it, and so do the measurements of served clusters. This package is for maelraft's
-// own use.
+// mistakes share it, and so do the measurements of served clusters.
 //
 // A Rig is a directory with processes and their logs. A Cluster is the nodes of `maelraft serve` in
 // it, a Client sends them requests, and a Load does so until it is stopped.

@@ -153,7 +153,7 @@ func (r Result) violationOf(c Cause) *protocol.Violation {
 	if v := c.Subject.Violation; slices.Contains(r.Violations, v) {
 		return v
 	}
-	// A program may have built or decoded the cause, or copied the violations.
+	// A stored run has decoded copies.
 	for _, v := range r.Violations {
 		if (c.Subject.Kind == "" || c.Subject.Kind == subject.Protocol) && c.Text == v.Error() {
 			return v

@@ -1,6 +1,6 @@
 // Package explore is a bounded model checker for small clusters of real nodes. It checks every
 // reachable state against the safety properties of the Raft paper. Package sim samples long runs,
-// whereas this package enumerates short ones. This package is for maelraft's own use.
+// whereas this package enumerates short ones.
 //
 // The search is breadth-first (explore.go), so a violation comes with a shortest path to it. A
 // state (world.go) consists of the nodes, the messages in flight, and a history of leaders,

@@ -1,5 +1,5 @@
 // Package plants applies the edits of plants.txt to the course's solution raft.py. A plant is a bug
-// or a correct variant. This package is for maelraft's own use.
+// or a correct variant.
 package plants
 
 import (

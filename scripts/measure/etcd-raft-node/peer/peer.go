@@ -1,4 +1,4 @@
-// Package peer implements our comparison node on etcd/raft. This package is for maelraft's own use.
+// Package peer implements our comparison node on etcd/raft.
 //
 // One goroutine (node.loop) owns the RawNode, the state machine and every table. A reader goroutine
 // decodes stdin in order, and a writer goroutine drains stdout.
