@@ -115,7 +115,7 @@ func (a *attached) send(to string, body []byte) {
 
 // forward sends a request to the remote node, with the test's own keys, and returns the reply.
 func (a *attached) forward(ctx context.Context, request jsonl.Object) jsonl.Object {
-	if !slices.Contains(keyedTypes, request.Type()) {
+	if !hasKeys(request) {
 		return split(a.remote.Ask(ctx, request.Text()))
 	}
 	test := a.testName(ctx)

@@ -1,6 +1,7 @@
 package transport
 
 import (
+	"slices"
 	"bytes"
 	"encoding/json"
 	"math/rand/v2"
@@ -16,10 +17,10 @@ import (
 // remain exact in every language.
 func NewTest() string { return strconv.Itoa(100_000_000 + rand.IntN(800_000_000)) }
 
-// keyedTypes are the requests that have keys, in all workloads.
-var keyedTypes = []string{
-	"read", "write", "cas", "delete", "txn",
-	"send", "poll", "commit_offsets", "list_committed_offsets",
+// hasKeys reports whether a request has one of the fields that renameKeys edits.
+func hasKeys(request jsonl.Object) bool {
+	fields := []string{"key", "keys", "offsets", "msgs", "txn"}
+	return slices.ContainsFunc(fields, func(name string) bool { return request.Get(name) != nil })
 }
 
 // renameKeys replaces each key of a request or a reply by the result of rename.

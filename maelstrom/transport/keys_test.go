@@ -22,6 +22,9 @@ func TestKeysOfATest(t *testing.T) {
 		`{"type":"poll_ok","msgs":{"1":[[0,1]]}}`:            `{"type":"poll_ok","msgs":{"991":[[0,1]]}}`,
 		`{"type":"list_committed_offsets","keys":["1","2"]}`: `{"type":"list_committed_offsets","keys":["991","992"]}`,
 	} {
+		if here != there && !hasKeys(split([]byte(here))) {
+			t.Errorf("%s would be forwarded as it is", here)
+		}
 		sent := renameKeys(split([]byte(here)), toCluster("99"))
 		back := renameKeys(sent, fromCluster("99")).Text()
 		if !isValue(sent.Text(), there) || !isValue(back, here) {
