@@ -11,7 +11,9 @@ import (
 
 	"maelraft/internal/base/cli"
 	"maelraft/internal/base/printable"
+	"maelraft/maelstrom/internal/node"
 	"maelraft/maelstrom/internal/node/backup"
+	"maelraft/maelstrom/internal/node/builtin"
 	"maelraft/maelstrom/transport"
 	"maelraft/raft/wal"
 )
@@ -29,7 +31,9 @@ type BackupCommand struct {
 	Salvage      bool          `help:"With --offline, accept a damaged log: keep what precedes the damage, and say what is dropped."`
 	AllowRemoved bool          `help:"With --offline, accept the directory of a removed node, or one that records a conflict. It lacks the later writes of its cluster."`
 	SkipEntries  string        `help:"With --offline, log indices of commands to skip if they cannot be decoded or make the service panic, as for the node." placeholder:"LIST"`
-	program      *program
+
+	// Service is that of a user's program, or nil for the built-in ones.
+	Service *node.Service `kong:"-"`
 }
 
 // Validate checks the options. kong calls it.
@@ -124,38 +128,24 @@ func (c BackupCommand) readDirectory(out io.Writer) error {
 		read = salvageStopped
 	}
 	return read(dir, c.AllowRemoved, func(n stoppedNode) error {
-		a, err := c.program.appFor(n.service)
+		service, isLinKV, err := findService(c.Service, n.service)
 		if err != nil {
 			return err
 		}
-		if a.isLinKV != n.isLinKV {
+		if isLinKV != n.isLinKV {
 			return fmt.Errorf("%s belongs to another program", dir.Path(""))
 		}
 		var snapshot io.Reader
 		if n.Snapshot.Size() > 0 {
 			snapshot = n.Snapshot.Reader()
 		}
-		state, err := a.service.Replay(snapshot, n.Entries, skip...)
+		state, err := service.Replay(snapshot, n.Entries, skip...)
 		if err != nil {
 			return err
 		}
 		header := backup.Header{Service: n.service, Index: uint64(n.lastIndex()), Time: time.Now().UTC()}
 		return backup.Write(out, header, state)
 	})
-}
-
-// appFor returns the app for the service that a backup or a data directory names.
-func (p *program) appFor(service string) (app, error) {
-	var args []string
-	if p == nil {
-		args = []string{"--workload=" + service}
-	}
-	a, err := p.parseApp(args)
-	if err != nil || a.service.Name != service {
-		return a, fmt.Errorf("the data belongs to the service %.64q, which this program does not have: "+
-			"use the program that serves it", service)
-	}
-	return a, nil
 }
 
 // output is the destination of a backup. It fails once its context has ended.
@@ -183,4 +173,19 @@ func pipe(ctx context.Context, write func(io.Writer) error) io.ReadCloser {
 		w.CloseWithError(write(w))
 	}()
 	return r
+}
+
+// findService returns the service that a backup or a data directory names. own is the service of a
+// user's program, or nil for the built-in ones.
+func findService(own *node.Service, name string) (s node.Service, isLinKV bool, err error) {
+	if own != nil {
+		s = *own
+	} else {
+		s, err = builtin.Find(name)
+	}
+	if err != nil || s.Name != name {
+		return s, false, fmt.Errorf("the data belongs to the service %.64q, which this program does "+
+			"not have: use the program that serves it", name)
+	}
+	return s, own == nil && name == builtin.Default, nil
 }

@@ -15,6 +15,7 @@ import (
 	"maelraft/internal/base/datadir"
 	"maelraft/internal/base/naming"
 	"maelraft/internal/base/printable"
+	"maelraft/maelstrom/internal/node"
 	"maelraft/maelstrom/internal/node/backup"
 	"maelraft/maelstrom/internal/node/builtin"
 	"maelraft/maelstrom/internal/server/mesh"
@@ -31,7 +32,9 @@ type RestoreCommand struct {
 	DataDir     string   `help:"Directory with a subdirectory for each node's data, as for serve. The node's directory must be missing or empty." default:"maelraft-data" placeholder:"DIR"`
 	ClusterName string   `help:"Name of the new cluster, as for serve." default:"maelraft" placeholder:"NAME"`
 	Unverified  bool     `help:"Accept a backup from inspect --state. It has no checksum, so missing lines go unnoticed."`
-	program     *program
+
+	// Service is that of a user's program, or nil for the built-in ones.
+	Service *node.Service `kong:"-"`
 }
 
 // Run makes a data directory from a backup, and writes a line about it to stderr. kong calls it.
@@ -65,7 +68,7 @@ func (c RestoreCommand) Run() error {
 		return fmt.Errorf("%s was not restored: %w", c.File, err)
 	}
 	fmt.Fprintf(os.Stderr, "restored %v, to %s\n", summary, c.serveOptions().NodeDir())
-	if c.program == nil && summary.Service != builtin.Default {
+	if c.Service == nil && summary.Service != builtin.Default {
 		fmt.Fprintf(os.Stderr, "serve needs the arguments -- --workload %s\n", summary.Service)
 	}
 	return nil
@@ -104,7 +107,7 @@ func (c RestoreCommand) run(ctx context.Context, in io.Reader) (summary backup.S
 	if err != nil {
 		return summary, err
 	}
-	a, err := c.program.appFor(r.Service)
+	service, isLinKV, err := findService(c.Service, r.Service)
 	if err != nil {
 		return summary, err
 	}
@@ -113,12 +116,13 @@ func (c RestoreCommand) run(ctx context.Context, in io.Reader) (summary backup.S
 	if err != nil {
 		return summary, err
 	}
+	cluster := qualifiedName(c.ClusterName, service.Name, isLinKV)
 	_, missing := os.Lstat(path)
 	summary, err = backup.Restore(r, backup.Target{
 		Dir:      dir,
-		Identity: wal.Identity{Node: c.ID, Cluster: a.clusterName(c.ClusterName), Voters: voters},
+		Identity: wal.Identity{Node: c.ID, Cluster: cluster, Voters: voters},
 		CheckState: func(state io.Reader) error {
-			_, err := a.service.Replay(state, nil)
+			_, err := service.Replay(state, nil)
 			return err
 		},
 		IdentityFile: mesh.RestoredIdentityFile, NewIdentity: mesh.RestoredIdentity,

@@ -37,7 +37,7 @@ func TestStoredBackupsRestore(t *testing.T) {
 		c := restoreOf(t, file)
 		c.Unverified = filepath.Ext(file) != ".backup"
 		must(t, c.Run())
-		if got, err := writtenState(t, c.serveOptions().NodeDir()); err != nil || got != want {
+		if got, err := writtenState(t, filepath.Join(c.DataDir, c.ID)); err != nil || got != want {
 			t.Errorf("%s gives %s%v", file, got, err)
 		}
 	}
@@ -51,7 +51,7 @@ func TestRestoreKeepsSessions(t *testing.T) {
 	fill(t, old, `{"type":"write","key":1,"value":1}`, cas)
 	must(t, BackupCommand{Offline: true, Address: old, File: restore.File}.Run())
 	must(t, restore.Run())
-	o := Options{DataDir: restore.serveOptions().NodeDir(), ClusterName: defaultClusterName}
+	o := Options{DataDir: filepath.Join(restore.DataDir, restore.ID), ClusterName: defaultClusterName}
 	replies, _, err := converse(o, "n1", initOne, `{"msg_id":3,`+cas[1:])
 	if err != nil || !strings.Contains(strings.Join(replies, ""), "cas_ok") {
 		t.Errorf("got %v, %v", replies, err)
@@ -73,11 +73,11 @@ func TestFailedRestoreLeavesNoDirectory(t *testing.T) {
 		write + `{"type":"write"}`:        `line 2: field "key" is missing`,
 		`{"type":"set_limit","bytes":1}` + "\n" + write: "no room",
 	} {
-		c := restoreOf(t, "-")
+		c := restoreOf(t, filepath.Join(t.TempDir(), "saved"))
 		c.Unverified = true
-		_, err := c.run(t.Context(), strings.NewReader(text))
-		mustFail(t, err, want)
-		if _, err := os.Stat(c.serveOptions().NodeDir()); !errors.Is(err, fs.ErrNotExist) {
+		must(t, os.WriteFile(c.File, []byte(text), 0o600))
+		mustFail(t, c.Run(), want)
+		if _, err := os.Stat(filepath.Join(c.DataDir, c.ID)); !errors.Is(err, fs.ErrNotExist) {
 			t.Errorf("%q has left a directory: %v", text, err)
 		}
 	}

@@ -21,7 +21,8 @@ func Main[C, R any](s service.Service[C, R]) {
 	p := &program{name: filepath.Base(os.Args[0]), newApp: func(o Options) (app, error) {
 		return userApp(s, o)
 	}}
-	if _, err := p.newApp(Options{}); err != nil {
+	a, err := p.newApp(Options{})
+	if err != nil {
 		cli.Exit(p.name, err)
 	}
 	var commands struct {
@@ -36,7 +37,7 @@ func Main[C, R any](s service.Service[C, R]) {
 		Inspect Inspection       `cmd:"" help:"Show what is in a node's data directory, without changing it."`
 	}
 	commands.Node.program, commands.Serve.program = p, p
-	commands.Backup.program, commands.Restore.program = p, p
+	commands.Backup.Service, commands.Restore.Service = &a.service, &a.service
 	cli.Run(cli.NewParser(p.name, &commands, builtinOnly,
 		kong.Description("The service "+s.Name+", replicated with Raft.")))
 }

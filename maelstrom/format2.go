@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"maelraft/raft"
 	"maelraft/raft/wal"
 )
 
@@ -18,13 +17,13 @@ const defaultClusterName = "maelraft"
 //
 // It did not store the initial voters, so the migration records those of this start. They must
 // come from the old list: with a longer list, a node would count votes of nodes that never joined.
-func adoptFormat2(old *wal.Format2, o Options, voters []raft.NodeID) error {
+func adoptFormat2(old *wal.Format2, o storageOptions) error {
 	var names []string
-	for _, id := range slices.Sorted(slices.Values(voters)) {
+	for _, id := range slices.Sorted(slices.Values(o.Voters)) {
 		names = append(names, string(id))
 	}
 	matches := strings.Join(names, ",") == old.Cluster
-	if len(voters) == o.InitialVoters { // the voters are only the first of the nodes
+	if len(o.Voters) == o.InitialVoters { // the voters are only the first of the nodes
 		matches = !slices.ContainsFunc(names, func(name string) bool {
 			return !strings.Contains(","+old.Cluster+",", ","+name+",")
 		})

@@ -16,20 +16,21 @@ import (
 func TestFormat2Identity(t *testing.T) {
 	type voters = []raft.NodeID
 	for name, c := range map[string]struct {
-		options Options
+		options storageOptions
 		voters  voters
 		refusal string
 	}{
-		"another order":    {Options{ClusterName: "maelraft"}, voters{"n3", "n1", "n2"}, ""},
-		"the first voters": {Options{InitialVoters: 2}, voters{"n2", "n1"}, ""},
-		"the same run":     {Options{ClusterName: "a"}, voters{"n1", "n2", "n3"}, ""},
-		"another run":      {Options{ClusterName: "b"}, voters{"n1", "n2", "n3"}, `run "a"`},
-		"fewer nodes":      {Options{}, voters{"n1", "n2"}, "nodes n1,n2,n3"},
-		"more nodes":       {Options{}, voters{"n1", "n2", "n3", "n4"}, "nodes n1,n2,n3"},
-		"other voters":     {Options{InitialVoters: 2}, voters{"n1", "n"}, "nodes n1,n2,n3"},
+		"another order":    {storageOptions{ClusterName: "maelraft"}, voters{"n3", "n1", "n2"}, ""},
+		"the first voters": {storageOptions{InitialVoters: 2}, voters{"n2", "n1"}, ""},
+		"the same run":     {storageOptions{ClusterName: "a"}, voters{"n1", "n2", "n3"}, ""},
+		"another run":      {storageOptions{ClusterName: "b"}, voters{"n1", "n2", "n3"}, `run "a"`},
+		"fewer nodes":      {storageOptions{}, voters{"n1", "n2"}, "nodes n1,n2,n3"},
+		"more nodes":       {storageOptions{}, voters{"n1", "n2", "n3", "n4"}, "nodes n1,n2,n3"},
+		"other voters":     {storageOptions{InitialVoters: 2}, voters{"n1", "n"}, "nodes n1,n2,n3"},
 	} {
 		old := wal.Format2{Cluster: "n1,n2,n3", Run: "a"}
-		err := adoptFormat2(&old, c.options, c.voters)
+		c.options.Voters = c.voters
+		err := adoptFormat2(&old, c.options)
 		if c.refusal == "" && (err != nil || old.Cluster != c.options.ClusterName) {
 			t.Errorf("%s: cluster %q, %v", name, old.Cluster, err)
 		}

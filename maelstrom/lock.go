@@ -13,7 +13,7 @@ type lockedDir struct {
 	held io.Closer // nil until acquire has succeeded
 }
 
-// acquire takes the lock. It implements transport.Own.Lock.
+// acquire takes the lock. It implements server.Own.Lock.
 func (d *lockedDir) acquire() (hasLog bool, err error) {
 	if d.held, err = d.FS.Lock(); err != nil {
 		return false, err
@@ -22,7 +22,7 @@ func (d *lockedDir) acquire() (hasLog bool, err error) {
 	return owner.Node != "" || err != nil, nil // wal.Open explains a damaged log
 }
 
-// checkLog implements transport.Own.CheckLog.
+// checkLog implements server.Own.CheckLog.
 func (d *lockedDir) checkLog() error { return wal.Inspect(d, io.Discard, false) }
 
 // release releases the lock, if it is held.

@@ -107,9 +107,9 @@ func (a app) runServer(ctx context.Context, t transport.Options, out io.Writer) 
 		return a.start(c, drops.New(log), log)
 	}
 	return transport.Serve(ctx, t, transport.Own{
-		Start: start, LinkName: a.clusterName(t.ClusterName), Founders: voters, Metrics: registry,
-		MetricsAddr: metricsAddr, Lock: locked.acquire, CheckLog: locked.checkLog,
-		Member: ownerOf(t.OwnDir()).Node,
+		Start: start, LinkName: qualifiedName(t.ClusterName, a.service.Name, a.isLinKV),
+		Founders: voters, Metrics: registry, MetricsAddr: metricsAddr, Lock: locked.acquire,
+		CheckLog: locked.checkLog, Member: ownerOf(t.OwnDir()).Node,
 	}, out)
 }
 

@@ -24,9 +24,13 @@ import (
 
 // A node without a data directory has its log only once, in Raft.
 func TestMemoryStorageKeepsNoLog(t *testing.T) {
-	storage, err := app{}.openStorage(raft.Settings{}, nil)
-	must(t, err)
-	must(t, storage.Write(raft.Update{Entries: []raft.Entry{{Index: 1, Term: 1}}}))
+	storage, err := openStorage(storageOptions{}, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := storage.Write(raft.Update{Entries: []raft.Entry{{Index: 1, Term: 1}}}); err != nil {
+		t.Fatal(err)
+	}
 	if saved, err := storage.Load(); len(saved.Entries) > 0 || err != nil {
 		t.Errorf("loaded %v, %v", saved.Entries, err)
 	}
@@ -36,7 +40,9 @@ func TestMemoryStorageKeepsNoLog(t *testing.T) {
 func TestCloseReturnsAnEarlierFailure(t *testing.T) {
 	fs := simfs.New(nil)
 	disk, err := wal.Open(wal.Options{FS: fs, Identity: wal.Identity{Node: "n1"}})
-	must(t, err)
+	if err != nil {
+		t.Fatal(err)
+	}
 	fs.Fault = func(simfs.Op) (int, error) { return 0, io.ErrShortWrite }
 	if disk.Write(raft.Update{Lives: 1}) == nil || newMeteredDisk(disk).Close() == nil {
 		t.Error("the failure is hidden")
@@ -44,7 +50,7 @@ func TestCloseReturnsAnEarlierFailure(t *testing.T) {
 }
 
 func TestMemoryByDefault(t *testing.T) {
-	storage, err := app{}.openStorage(raft.Settings{ID: "n1"}, nil)
+	storage, err := openStorage(storageOptions{Node: "n1"}, nil)
 	if _, inMemory := storage.(*memoryStorage); err != nil || !inMemory {
 		t.Errorf("%T, %v", storage, err)
 	}

@@ -17,13 +17,15 @@ import (
 // nameRetry is how long an attached node waits for the name of the test before it asks again.
 const nameRetry = 100 * time.Millisecond
 
-// Attach returns a Node that forwards its requests to a running cluster. A test bench that starts
-// its own nodes can thus test machines that already run. The first such node uses the first remote,
-// the second one the second, and so on.
+// Attach returns a function that runs a Maelstrom node, which forwards its requests to a running
+// cluster. A test bench that starts its own nodes can thus test machines that already run. The
+// first such node uses the first remote, the second one the second, and so on.
 //
 // The keys are renamed for the test, whose name comes from [NewTest], so that the next test finds
 // none of them. If test is empty, the nodes agree on a name.
-func Attach(remotes []*Remote, test string) Node {
+func Attach(
+	remotes []*Remote, test string,
+) func(ctx context.Context, in io.Reader, out, logs io.Writer) error {
 	return func(ctx context.Context, in io.Reader, out, logs io.Writer) error {
 		ctx, cancel := context.WithCancel(ctx)
 		a := &attached{remotes: remotes, out: out, named: make(chan struct{})}

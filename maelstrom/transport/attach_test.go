@@ -76,7 +76,7 @@ func (n *attachedNodes) ask(node, body string) string {
 // The toys echo each request, and report the key that it has in the cluster.
 func TestAttach(t *testing.T) {
 	inCluster(t, 3, nil, func(c *testCluster) {
-		stored := func(reply string) string { return string(split([]byte(reply)).Get("stored_as")) }
+		stored := func(reply string) string { return string(splitValid([]byte(reply)).Get("stored_as")) }
 		first, second := c.attach(), c.attach()
 		answer := first.ask("b", `{"type":"write","key":1,"value":2,"msg_id":7}`)
 		for _, part := range []string{`"key":1,`, `"value":2`, `"by":"n2"`, `"in_reply_to":7`} {

@@ -11,9 +11,6 @@ import (
 	"time"
 )
 
-// maxReason is how much of a node's reason for a refusal is read, in bytes.
-const maxReason = 1 << 10
-
 // Backup copies a backup from the node to w. It includes every write that was acknowledged before
 // the call. Backup fails if the node sends nothing for the time of maxSilence. It does not verify
 // the backup's checksum.
@@ -24,11 +21,7 @@ func (r *Remote) Backup(ctx context.Context, w io.Writer, maxSilence time.Durati
 		cancel(fmt.Errorf("the node has sent nothing for %v", maxSilence))
 	})
 	defer silence.Stop()
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, r.url+"/backup", nil)
-	if err != nil {
-		return err
-	}
-	response, err := r.send(request)
+	response, err := r.Open(ctx, http.MethodGet, "/backup", nil)
 	if err != nil {
 		return err
 	}
@@ -45,6 +38,7 @@ func (r *Remote) Backup(ctx context.Context, w io.Writer, maxSilence time.Durati
 
 // refusalIn returns the reason in the body of a response that is not a success.
 func refusalIn(response *http.Response) error {
+	const maxReason = 1 << 10 // bytes
 	reason, _ := io.ReadAll(io.LimitReader(response.Body, maxReason))
 	return errors.New(string(bytes.TrimSpace(reason)))
 }

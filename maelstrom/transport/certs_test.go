@@ -2,6 +2,7 @@ package transport
 
 import (
 	"crypto/tls"
+	"io"
 	"path/filepath"
 	"testing"
 
@@ -12,10 +13,14 @@ import (
 func TestCertificatesSuitApple(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	certify(t, dir, "n1=127.0.0.1")
+	if err := (Certificates{dir, []string{"n1=127.0.0.1"}}).Make(io.Discard); err != nil {
+		t.Fatal(err)
+	}
 	pair, err := tls.LoadX509KeyPair(
 		filepath.Join(dir, "n1", sockets.NodeFile), filepath.Join(dir, "n1", sockets.NodeKeyFile))
-	must(t, err)
+	if err != nil {
+		t.Fatal(err)
+	}
 	if validity := pair.Leaf.NotAfter.Sub(pair.Leaf.NotBefore); validity > 825*day {
 		t.Errorf("the certificate is valid for %d days", validity/day)
 	}

@@ -50,11 +50,7 @@ func CompareStates(ctx context.Context, remotes []*Remote) (same bool, err error
 
 // compare has no timeout, because the time depends on the size of the state.
 func (r *Remote) compare(ctx context.Context) (c backend.Comparison, err error) {
-	request, err := http.NewRequestWithContext(ctx, http.MethodPost, r.url+"/compare", nil)
-	if err != nil {
-		return c, err
-	}
-	response, err := r.send(request)
+	response, err := r.Open(ctx, http.MethodPost, "/compare", nil)
 	if err != nil {
 		return c, err
 	}

@@ -12,6 +12,7 @@ import (
 
 	official "github.com/jepsen-io/maelstrom/demo/go"
 
+	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/server/httpapi"
 	"maelraft/maelstrom/internal/server/mesh"
 )
@@ -90,7 +91,7 @@ func (m *member) getFaults(w http.ResponseWriter, _ *http.Request) {
 // postFaults replaces the active faults.
 func (m *member) postFaults(w http.ResponseWriter, r *http.Request) {
 	reject := func(status int, text string) {
-		httpapi.WriteJSON(w, status, errorBody(official.MalformedRequest, text))
+		httpapi.WriteJSON(w, status, backend.Error(official.MalformedRequest, text).Append(nil, nil))
 	}
 	if !m.allowFaults {
 		reject(http.StatusForbidden, "this node causes faults only if it is started with --faults")

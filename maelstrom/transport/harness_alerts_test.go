@@ -35,7 +35,7 @@ import (
 // The rig of alerts_test.go scrapes real nodes in virtual time, and gives the samples to promtool.
 // A second between two scrapes counts as a scrape interval there, so a long delay costs little.
 
-const rulesFile = "../../scripts/prometheus-rules.yml"
+const rulesFile = "../../../scripts/prometheus-rules.yml"
 
 // fault is what is wrong with a host.
 type fault int32

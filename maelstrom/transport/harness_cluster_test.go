@@ -255,7 +255,7 @@ func send(out io.Writer, src, dest string, body []byte) {
 }
 
 func set(body jsonl.Object, name string, value []byte) jsonl.Object {
-	return split(body.With(name, value))
+	return splitValid(body.With(name, value))
 }
 
 func quote(s string) []byte { return jsonl.AppendString(nil, s) }

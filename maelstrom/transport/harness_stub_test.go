@@ -25,7 +25,7 @@ func (s stub) Submit(r backend.Request, done func(backend.Reply)) {
 		time.AfterFunc(s.timeout, func() { done(backend.NoReply) })
 		return
 	}
-	done(backend.Verbatim(split([]byte(body))))
+	done(backend.Verbatim(splitValid([]byte(body))))
 }
 
 func (s stub) PeerChanged(peer string, event backend.PeerEvent) {

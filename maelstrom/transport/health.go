@@ -72,6 +72,7 @@ func (r *Remote) probe(ctx context.Context) *health.Observation {
 	return o
 }
 
+// observation returns what the node has reported, or why it has not.
 func (r *Remote) observation() *health.Observation {
 	if r.Err != nil {
 		return &health.Observation{

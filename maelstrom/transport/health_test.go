@@ -1,6 +1,7 @@
 package transport
 
 import (
+	"fmt"
 	"log/slog"
 	"net"
 	"net/http"
@@ -14,6 +15,7 @@ import (
 
 	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/operator/health"
+	"maelraft/maelstrom/internal/server/mesh"
 )
 
 const (
@@ -79,7 +81,7 @@ func TestProblems(t *testing.T) {
 		remote *Remote
 		want   string
 	}{
-		{&Remote{Err: &url.Error{Op: "Get", URL: "http://n1:80/status", Err: notSentError{refused}}}, "connection refused"},
+		{&Remote{Err: &url.Error{Op: "Get", URL: "http://n1:80/status", Err: fmt.Errorf("%w", refused)}}, "connection refused"},
 		{&Remote{Status: Status{}}, "is not running yet"},
 		{&Remote{Status: Status{Waiting: "for n2"}}, "waits to start (for n2)"},
 		{&Remote{Status: Status{Up: true}}, "does not answer"},
@@ -89,8 +91,8 @@ func TestProblems(t *testing.T) {
 			"the node has failed: a panic",
 		},
 		{&Remote{Status: Status{Up: true, Own: []byte(`{"full":true}`)}}, "its disk is full"},
-		{&Remote{Status: Status{Up: true, Own: []byte(`{"has_leader":false}`), Links: map[string]linkStatus{"n3": {}, "n2": {}}}}, "no leader; receives nothing from n2; receives nothing from n3"},
-		{&Remote{Status: Status{Up: true, Program: "toy", Links: map[string]linkStatus{"n2": {Error: "n2 knows another n1"}}}}, "receives nothing from n2: n2 knows another n1"},
+		{&Remote{Status: Status{Up: true, Own: []byte(`{"has_leader":false}`), Links: map[string]mesh.LinkStatus{"n3": {}, "n2": {}}}}, "no leader; receives nothing from n2; receives nothing from n3"},
+		{&Remote{Status: Status{Up: true, Program: "toy", Links: map[string]mesh.LinkStatus{"n2": {Error: "n2 knows another n1"}}}}, "receives nothing from n2: n2 knows another n1"},
 	} {
 		o := test.remote.observation()
 		if o.Refused != (test.want == "connection refused") {

@@ -1,10 +1,10 @@
 package transport
 
 import (
-	"slices"
 	"bytes"
 	"encoding/json"
 	"math/rand/v2"
+	"slices"
 	"strconv"
 
 	"maelraft/internal/base/jsonl"

@@ -230,7 +230,7 @@ func (n *lineNode) writeMessage(from string, body []byte) {
 func (n *lineNode) Submit(r backend.Request, done func(backend.Reply)) {
 	body := r.Body
 	if body.Get("in_reply_to") != nil { // the node would take it for a reply, and stay silent
-		body = split(body.With("in_reply_to", nil))
+		body = splitValid(body.With("in_reply_to", nil))
 	}
 	line := jsonl.AppendMessage(nil, r.Client, n.member.name,
 		body.With("msg_id", strconv.AppendInt(nil, r.ID, 10)))
@@ -294,4 +294,10 @@ func (n *lineNode) Close() error {
 		n.finish(key, backend.NoReply)
 	}
 	return nil
+}
+
+// splitValid splits a text that is known to be a JSON object.
+func splitValid(text []byte) jsonl.Object {
+	object, _ := jsonl.Split(text)
+	return object
 }

@@ -132,7 +132,7 @@ func TestProgramErrorIsPassedOn(t *testing.T) {
 	node := func(ctx context.Context, in io.Reader, out, _ io.Writer) error {
 		context.AfterFunc(ctx, func() { in.(io.Closer).Close() })
 		for m := range messages(in) {
-			body := split([]byte(reply))
+			body := splitValid([]byte(reply))
 			if m.Body.Type() == "init" {
 				body = echo(m.Dest, m.Body)
 			}

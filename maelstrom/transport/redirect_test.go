@@ -61,7 +61,9 @@ func TestRemoteBehindProxy(t *testing.T) {
 		}))
 		t.Cleanup(proxy.Close)
 		remotes, err := FindRemotes(t.Context(), []string{proxy.URL}, "")
-		must(t, err)
+		if err != nil {
+			t.Fatal(err)
+		}
 		if err := remotes[0].Cause(t.Context(), Faults{}); (err == nil) != isDone {
 			t.Errorf("status %d: Cause returns %v", status, err)
 		}

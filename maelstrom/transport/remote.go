@@ -47,6 +47,7 @@ func FindRemotes(ctx context.Context, addresses []string, tlsDir string) ([]*Rem
 	return findRemotes(ctx, addresses, sockets.ClientCredentials(tlsDir), dial)
 }
 
+// findRemotes is FindRemotes with the caller's own credentials and connections.
 func findRemotes(
 	ctx context.Context, addresses []string, own *sockets.Credentials, dial sockets.Dialer,
 ) ([]*Remote, error) {
@@ -221,16 +222,13 @@ func (r *Remote) do(ctx context.Context, method, path string, body []byte) ([]by
 	return answer, nil
 }
 
+// request returns the body and the status line of a response, within a few seconds.
 func (r *Remote) request(
 	ctx context.Context, method, path string, body []byte,
 ) (answer []byte, status string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	request, err := http.NewRequestWithContext(ctx, method, r.url+path, bytes.NewReader(body))
-	if err != nil {
-		return nil, "", err
-	}
-	response, err := r.send(request)
+	response, err := r.Open(ctx, method, path, body)
 	if err != nil {
 		return nil, "", err
 	}
@@ -250,6 +248,18 @@ func responseError(url, status string, body []byte) error {
 		}
 	}
 	return fmt.Errorf("%s is not a node: it responds with %s", url, status)
+}
+
+// Open sends an HTTP request to a path of the node, without a timeout. The caller reads and closes
+// the body of the response.
+func (r *Remote) Open(
+	ctx context.Context, method, path string, body []byte,
+) (*http.Response, error) {
+	request, err := http.NewRequestWithContext(ctx, method, r.url+path, bytes.NewReader(body))
+	if err != nil {
+		return nil, err
+	}
+	return r.send(request)
 }
 
 func (r *Remote) send(request *http.Request) (*http.Response, error) {

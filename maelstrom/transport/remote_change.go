@@ -1,7 +1,6 @@
 package transport
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 	"io"
@@ -35,11 +34,7 @@ func (r *Remote) Administer(ctx context.Context, body []byte) (answer []byte) {
 }
 
 func (r *Remote) post(ctx context.Context, body []byte) ([]byte, error) {
-	request, err := http.NewRequestWithContext(ctx, http.MethodPost, r.url, bytes.NewReader(body))
-	if err != nil {
-		return nil, err
-	}
-	response, err := r.send(request)
+	response, err := r.Open(ctx, http.MethodPost, "", body)
 	if err != nil {
 		return nil, err
 	}

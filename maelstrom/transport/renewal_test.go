@@ -83,10 +83,10 @@ func TestFaultyRenewalKeepsTheCertificate(t *testing.T) {
 		},
 		"only for servers": {edited(onlyForServers), "extended key usage clientAuth"},
 		"expired": {
-			func(c secureCluster) { issue(c.T, c.dir, "n1", -day, -time.Hour) }, "valid only from",
+			func(c secureCluster) { issue(c.T, c.dir, "n1", -dayX, -time.Hour) }, "valid only from",
 		},
 		"not valid yet": {
-			func(c secureCluster) { issue(c.T, c.dir, "n1", time.Hour, day) }, "valid only from",
+			func(c secureCluster) { issue(c.T, c.dir, "n1", time.Hour, dayX) }, "valid only from",
 		},
 		"another signer":    {foreign(sockets.NodeKeyFile, sockets.NodeFile), "not signed by"},
 		"another authority": {foreign(sockets.AuthorityFile), "not signed by"},
@@ -177,7 +177,7 @@ func TestOnlyMemberNeedsNoClientCertificate(t *testing.T) {
 
 func TestEarlyRenewalTakesEffectOnTime(t *testing.T) {
 	inSecureCluster(t, 1, func(c secureCluster) {
-		issue(c.T, c.dir, "n1", 5*time.Second, 99*day)
+		issue(c.T, c.dir, "n1", 5*time.Second, 99*dayX)
 		awaitReload()
 		c.wantLogged(0, "certificates reloaded")
 		time.Sleep(5 * time.Second)
@@ -208,8 +208,7 @@ func TestCertificateWaitsUntilPeersTrustItsAuthority(t *testing.T) {
 		install := func(node string) {
 			must(c.T, os.RemoveAll(filepath.Join(c.dir, node)))
 			must(c.T, os.CopyFS(filepath.Join(c.dir, node), os.DirFS(filepath.Join(next, node))))
-			must(c.T, writePrivate(filepath.Join(c.dir, node),
-				file{sockets.AuthorityFile, []byte(both)}))
+			writeFile(c.T, filepath.Join(c.dir, node), sockets.AuthorityFile, both)
 			time.Sleep(3 * time.Second)
 			c.wantLinks()
 		}
@@ -228,7 +227,7 @@ func TestFaultyCertificateDoesNotDelayALockout(t *testing.T) {
 		certify(c.T, leaked, "n1=n1")
 		both := read(c.T, c.dir, sockets.AuthorityFile) + read(c.T, leaked, sockets.AuthorityFile)
 		c.write(sockets.AuthorityFile, both)
-		must(c.T, writePrivate(leaked, file{sockets.AuthorityFile, []byte(both)}))
+		writeFile(c.T, leaked, sockets.AuthorityFile, both)
 		awaitReload()
 		intruder := c.open(leaked)
 		certify(c.T, c.dir, "n1=mistyped") // and only the current authority

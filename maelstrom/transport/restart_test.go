@@ -59,12 +59,12 @@ func TestStatusKnowsWhetherARestartWouldFail(t *testing.T) {
 		}, ""},
 		"wrong host":        {edited(hosts("m1", "service")), noStart},
 		"another node":      {edited(func(c *x509.Certificate) { c.Subject.CommonName = "n2" }), noStart},
-		"expired":           {valid(-day, -time.Hour), noStart},
-		"not valid yet":     {valid(time.Hour, day), noStart},
+		"expired":           {valid(-dayX, -time.Hour), noStart},
+		"not valid yet":     {valid(time.Hour, dayX), noStart},
 		"another key":       {func(c secureCluster) { foreign(c, sockets.NodeKeyFile) }, noStart},
 		"another authority": {func(c secureCluster) { foreign(c, sockets.AuthorityFile) }, noStart},
 		"a stray file that a start would prefer": {func(c secureCluster) {
-			must(c.T, writePrivate(c.dir, file{sockets.NodeFile, nil}))
+			writeFile(c.T, c.dir, sockets.NodeFile, "")
 		}, noStart},
 		"only for servers": {edited(onlyForServers), cutOff},
 		"an authority that peers lack": {func(c secureCluster) {

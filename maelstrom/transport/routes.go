@@ -20,14 +20,14 @@ import (
 
 // Status is the response to GET /status.
 type Status struct {
-	Cluster string                `json:"cluster"`
-	Node    string                `json:"node"`
-	Version string                `json:"version"`           // of the program that serves
-	Program string                `json:"program,omitempty"` // of --bin; empty for an Own
-	Up      bool                  `json:"up"`                // the node takes messages
-	Timeout int64                 `json:"client_timeout_ms"` // within which nodes should answer
-	Own     json.RawMessage       `json:"own,omitempty"`     // the status_ok of an Own
-	Links   map[string]linkStatus `json:"links"`
+	Cluster string                     `json:"cluster"`
+	Node    string                     `json:"node"`
+	Version string                     `json:"version"`           // of the program that serves
+	Program string                     `json:"program,omitempty"` // of --bin; empty for an Own
+	Up      bool                       `json:"up"`                // the node takes messages
+	Timeout int64                      `json:"client_timeout_ms"` // within which nodes should answer
+	Own     json.RawMessage            `json:"own,omitempty"`     // the status_ok of an Own
+	Links   map[string]mesh.LinkStatus `json:"links"`
 	// Addresses are those of the peers, by name.
 	Addresses map[string]string `json:"addresses,omitempty"`
 	// Identities are the random identities of the node and of all peers that it has known. They tell
@@ -49,8 +49,6 @@ type Status struct {
 	// if it would.
 	RestartError string `json:"restart_error"`
 }
-
-type linkStatus mesh.LinkStatus
 
 // newServer returns the HTTP server with all routes.
 func (m *member) newServer(ctx context.Context) *httpapi.Server {
@@ -145,7 +143,7 @@ func (m *member) serveStatus(w http.ResponseWriter, r *http.Request) {
 	s := Status{
 		Cluster: m.cluster, Node: m.name, Program: m.program, Up: m.backend() != nil,
 		Timeout: m.timeout.Milliseconds(), Own: m.probes().StatusText(r.Context()),
-		Version: version.String(), Links: map[string]linkStatus{},
+		Version: version.String(), Links: map[string]mesh.LinkStatus{},
 		Addresses: map[string]string{}, Identities: m.mesh.Identities(),
 	}
 	s.ServicesError, s.RestartError = m.services.whyUnavailable(), m.restartError()
@@ -157,7 +155,7 @@ func (m *member) serveStatus(w http.ResponseWriter, r *http.Request) {
 	}
 	s.Fork, s.Process, s.Waiting = m.mesh.Fork(), m.mesh.Process(), m.mesh.Waiting()
 	for peer, link := range m.mesh.Status() {
-		s.Links[peer], s.Addresses[peer] = linkStatus(link), m.mesh.Address(peer)
+		s.Links[peer], s.Addresses[peer] = link, m.mesh.Address(peer)
 	}
 	text, _ := json.Marshal(s)
 	httpapi.WriteJSON(w, http.StatusOK, text)

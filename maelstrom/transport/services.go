@@ -192,6 +192,6 @@ func (s *services) nextTimestamp(ctx context.Context) backend.Reply {
 		if reply.IsError() {
 			return reply
 		}
-		s.timestamp, _ = split(reply.Append(nil, nil)).Int("value")
+		s.timestamp, _ = splitValid(reply.Append(nil, nil)).Int("value")
 	}
 }

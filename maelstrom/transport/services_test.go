@@ -80,7 +80,7 @@ func TestServicesStartLate(t *testing.T) {
 }
 
 func toService(name, body string) jsonl.Message {
-	return jsonl.Message{Src: "n1", Dest: name, Body: split([]byte(body))}
+	return jsonl.Message{Src: "n1", Dest: name, Body: splitValid([]byte(body))}
 }
 
 func readLine(q *bounded.Queue) string {

@@ -3,7 +3,12 @@ package transport
 import (
 	"bufio"
 	"context"
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/tls"
 	"crypto/x509"
+	"crypto/x509/pkix"
+	"encoding/pem"
 	"fmt"
 	"io"
 	"log/slog"
@@ -38,15 +43,44 @@ func issue(t *testing.T, dir, name string, from, until time.Duration) {
 // reissue gives a node a certificate for the host of its name, which change may edit.
 func reissue(t *testing.T, dir, name string, change func(*x509.Certificate)) {
 	t.Helper()
-	ca, err := openAuthority(dir)
-	must(t, err)
-	template := newTemplate(name, certificateValidity)
-	template.ExtKeyUsage, template.DNSNames = forNodes, []string{name}
+	template := &x509.Certificate{
+		Subject: pkix.Name{CommonName: name}, DNSNames: []string{name},
+		NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(maxValidity),
+		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
+	}
 	change(template)
-	certificate, key, err := ca.sign(template)
+	key, err := ecdsa.GenerateKey(elliptic.P256(), nil)
 	must(t, err)
-	must(t, writePrivate(filepath.Join(dir, name),
-		file{sockets.NodeKeyFile, key}, file{sockets.NodeFile, certificate}))
+	private, err := x509.MarshalPKCS8PrivateKey(key)
+	must(t, err)
+	ca := authorityOf(t, dir)
+	signed, err := x509.CreateCertificate(nil, template, ca.Leaf, key.Public(), ca.PrivateKey)
+	must(t, err)
+	writeFile(t, filepath.Join(dir, name), sockets.NodeKeyFile, toPEM("PRIVATE KEY", private))
+	writeFile(t, filepath.Join(dir, name), sockets.NodeFile, toPEM("CERTIFICATE", signed))
+}
+
+// maxValidity is that of the certificates that certify makes.
+const maxValidity = 824 * dayX
+
+const dayX = 24 * time.Hour
+
+func authorityOf(t *testing.T, dir string) tls.Certificate {
+	t.Helper()
+	ca, err := tls.LoadX509KeyPair(
+		filepath.Join(dir, sockets.AuthorityFile), filepath.Join(dir, "ca.key"))
+	must(t, err)
+	return ca
+}
+
+func toPEM(kind string, content []byte) string {
+	return string(pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: content}))
+}
+
+func writeFile(t *testing.T, dir, name, content string) {
+	t.Helper()
+	must(t, os.MkdirAll(dir, 0o700))
+	must(t, os.WriteFile(filepath.Join(dir, name), []byte(content), 0o600))
 }
 
 // credentialFiles are the files of a node with TLS.
@@ -79,7 +113,7 @@ func inSecureCluster(t *testing.T, nodes int, test func(c secureCluster)) {
 // write replaces a file of n1.
 func (c secureCluster) write(name, content string) {
 	c.Helper()
-	must(c.T, writePrivate(filepath.Join(c.dir, "n1"), file{name, []byte(content)}))
+	writeFile(c.T, filepath.Join(c.dir, "n1"), name, content)
 }
 
 // wantLogged checks how often a text is in the log.
@@ -217,19 +251,18 @@ func TestNotReadyWithAnExpiredCertificate(t *testing.T) {
 
 // shortenAuthority returns the certificate of a directory's authority with another validity.
 func shortenAuthority(t *testing.T, dir string, validity time.Duration) string {
-	ca, err := openAuthority(dir)
-	must(t, err)
-	short := *ca.certificate
+	ca := authorityOf(t, dir)
+	short := *ca.Leaf
 	short.NotAfter = time.Now().Add(validity)
-	signed, err := x509.CreateCertificate(nil, &short, &short, short.PublicKey, ca.key)
+	signed, err := x509.CreateCertificate(nil, &short, &short, short.PublicKey, ca.PrivateKey)
 	must(t, err)
-	return string(encode("CERTIFICATE", signed))
+	return toPEM("CERTIFICATE", signed)
 }
 
 func TestExpiryIsAnnounced(t *testing.T) {
 	inSecureCluster(t, 1, func(c secureCluster) {
 		validity := map[string]time.Duration{
-			"node": 30*day + 5*time.Second, "authority": 30*day + 10*time.Second,
+			"node": 30*dayX + 5*time.Second, "authority": 30*dayX + 10*time.Second,
 		}
 		began := time.Now()
 		issue(c.T, c.dir, "n1", -time.Hour, validity["node"])
@@ -283,7 +316,7 @@ func TestSignalReloadsAtOnce(t *testing.T) {
 		synctest.Wait()
 		c.reload <- syscall.SIGHUP
 		c.wantLogged(1, "certificates reloaded")
-		issue(c.T, c.dir, "n1", -time.Hour, 50*day)
+		issue(c.T, c.dir, "n1", -time.Hour, 50*dayX)
 		c.reload <- syscall.SIGHUP
 		c.wantLogged(1, `msg="certificates reloaded" expires=2000-02-20`)
 		c.write(sockets.NodeFile, "")

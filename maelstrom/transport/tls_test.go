@@ -20,7 +20,7 @@ import (
 // certify makes certificates in a directory. In these tests a node's name is its address, too.
 func certify(t *testing.T, dir string, nodes ...string) {
 	t.Helper()
-	must(t, Certificates{dir, nodes}.Make(io.Discard))
+	must(t, Certificates{Dir: dir, Nodes: nodes}.Make(io.Discard))
 }
 
 // With TLS, a cluster works as without, also after a partition, and refuses clients without a
@@ -80,7 +80,7 @@ func TestWrongCertificates(t *testing.T) {
 	}{
 		"expired": {
 			func(dir string) *sockets.Credentials {
-				time.Sleep(certificateValidity + time.Second)
+				time.Sleep(maxValidity + time.Second)
 				certify(t, dir, "n1=n1")
 				return sockets.NodeCredentials(dir, "n2")
 			},
@@ -158,7 +158,7 @@ func TestClientCertificates(t *testing.T) {
 	secure := func(c *config) {
 		certify(t, dir, "n1=n1")
 		must(t, os.Rename(filepath.Join(dir, sockets.ClientFile), expired))
-		time.Sleep(certificateValidity + time.Second)
+		time.Sleep(maxValidity + time.Second)
 		certify(t, dir, "n1=n1")
 		certify(t, dir+"/foreign", "n1=n1")
 		c.credentials, c.log = sockets.NodeCredentials(dir, "n1"), slog.New(slog.NewTextHandler(log, nil))

@@ -180,7 +180,7 @@ func isResultOfMachine(r backend.Reply) bool { return !r.IsError() || r.Code == 
 // start starts the next run of a node.
 func (w *world) start(id string, fullDisk bool) {
 	log := slog.New(slog.DiscardHandler)
-	n := &Node{life: w.disks[id] + 1, peers: map[string]*peer{}, cfg: Config{
+	n := &Node{life: w.disks[id] + 1, cfg: Config{
 		Cluster: backend.Cluster{ID: id, Nodes: three}, Service: w.service,
 		Drops: drops.New(log), Log: log,
 	}}
@@ -201,7 +201,7 @@ func (w *world) start(id string, fullDisk bool) {
 		w.disks[id], r.durableLife = n.life, n.life
 	}
 	n.replica, r.executor.raft, w.nodes[id] = r, r, n
-	n.proxy.init(n)
+	n.connectProxy()
 }
 
 // nextFate begins an attempt that can be served.

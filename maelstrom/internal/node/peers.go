@@ -29,7 +29,7 @@ func (n *Node) Receive(from string, body jsonl.Object) {
 	case typ == typeProxy && body.Get(hashField) != nil:
 		err = n.serveHash(sender, body)
 	case typ == typeProxy:
-		err = n.serveProxied(sender, body)
+		err = n.proxied.serveProxied(sender, body)
 	case typ == typeProxyOK && isHashReply(body):
 		err = n.hashRequests.receive(sender, body)
 	case typ == typeProxyOK:
@@ -114,4 +114,14 @@ func (n *Node) withPreVotesForNonMembers(messages []raft.Message) []raft.Message
 		}
 	}
 	return messages
+}
+
+// sendJSON sends a message to the node with an ID. False means that it has certainly not left.
+func (n *Node) sendJSON(to string, message any) bool {
+	body, err := jsonl.Marshal(message)
+	if err != nil {
+		n.cfg.Drops.Add(drops.BadOutput, "dest", to, "error", err)
+		return false
+	}
+	return n.cfg.Send(n.cfg.NameOf(to), n.withIDs(body, to))
 }

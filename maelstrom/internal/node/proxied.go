@@ -16,13 +16,14 @@ import (
 
 // This file has the messages of the proxy protocol (proxy.go), and the member's side of it.
 
+// The types of the messages.
 const (
 	typeProxy   = "proxy"
 	typeProxyOK = "proxy_ok"
-
-	// maxProxiedTimeout limits the timeout that a proxy can ask for.
-	maxProxiedTimeout = time.Minute
 )
+
+// maxProxiedTimeout limits the timeout that a proxy can ask for.
+const maxProxiedTimeout = time.Minute
 
 // proxyMessage is one attempt to have a member serve a client's request.
 type proxyMessage struct {
@@ -55,6 +56,20 @@ type proxyReply struct {
 	Body      json.RawMessage `json:"body,omitempty"`
 }
 
+// proxyMember serves the requests that other nodes forward.
+type proxyMember struct {
+	node  proxyNode
+	drops *drops.Counter
+
+	mu    sync.Mutex
+	peers map[string]*peer // those that have forwarded requests, by ID
+}
+
+// newProxyMember returns the member's side of the protocol for a node.
+func newProxyMember(n proxyNode, counter *drops.Counter) *proxyMember {
+	return &proxyMember{node: n, drops: counter, peers: map[string]*peer{}}
+}
+
 // peer remembers which attempts of another node have been served.
 type peer struct {
 	mu     sync.Mutex
@@ -63,13 +78,13 @@ type peer struct {
 
 // peer returns the record of the node with an ID. A node that takes the name of another one numbers
 // its attempts anew.
-func (n *Node) peer(id string) *peer {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	if n.peers[id] == nil {
-		n.peers[id] = &peer{}
+func (m *proxyMember) peer(id string) *peer {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.peers[id] == nil {
+		m.peers[id] = &peer{}
 	}
-	return n.peers[id]
+	return m.peers[id]
 }
 
 // isFirstDelivery reports whether an attempt is new. The network may duplicate a message, but an
@@ -86,12 +101,12 @@ func (p *peer) isFirstDelivery(number uint64) bool {
 }
 
 // serveProxied serves a request that another node has forwarded. It is never forwarded again.
-func (n *Node) serveProxied(from string, message jsonl.Object) error {
+func (m *proxyMember) serveProxied(from string, message jsonl.Object) error {
 	f := jsonl.Fields{Object: message}
 	number := f.Uint("number")
 	run := f.Uint("life")
 	timeout := min(f.Uint("patience_us"), uint64(maxProxiedTimeout.Microseconds()))
-	r := n.newRequest(backend.Request{Client: f.Name("client"), Body: f.Nested("body").Clone()})
+	r := m.node.NewRequest(backend.Request{Client: f.Name("client"), Body: f.Nested("body").Clone()})
 	r.seen = raft.Index(f.Uint("seen"))
 	r.deadline = time.Now().Add(time.Duration(timeout) * time.Microsecond)
 	if f.Err != nil {
@@ -103,11 +118,11 @@ func (n *Node) serveProxied(from string, message jsonl.Object) error {
 	}
 
 	withholdLarge := message.IsTrue("small") && r.isReadOnly()
-	ownRun := n.run()
+	ownRun := m.node.Run()
 	answer := func(o outcome) {
 		reply := proxyReply{
 			Type: typeProxyOK, Number: number, Run: ownRun,
-			Applied: n.Status().Applied, Forgotten: o.forgotten, Chosen: o.reply.Chosen,
+			Applied: m.node.Status().Applied, Forgotten: o.forgotten, Chosen: o.reply.Chosen,
 		}
 		if o.reply.IsError() {
 			reply.Final = &o.final // even if false: release 11 may take its absence for true
@@ -119,30 +134,15 @@ func (n *Node) serveProxied(from string, message jsonl.Object) error {
 		default:
 			reply.Body = o.reply.Append(nil, strconv.AppendInt(nil, r.ID, 10))
 		}
-		n.sendJSON(from, reply)
+		m.node.Send(from, reply)
 	}
 	switch {
 	case run != ownRun || run == 0:
 		answer(outcome{notServing: true})
-	case !n.peer(from).isFirstDelivery(number):
-		n.cfg.Drops.Add(drops.DuplicateProxy, "src", from, "number", number)
-	case !n.accept():
-		answer(outcome{reply: shuttingDown})
+	case !m.peer(from).isFirstDelivery(number):
+		m.drops.Add(drops.DuplicateProxy, "src", from, "number", number)
 	default:
-		n.serve(r, func(o outcome) {
-			answer(o)
-			n.pending.Done()
-		})
+		m.node.Serve(r, answer)
 	}
 	return nil
-}
-
-// sendJSON sends a message to the node with an ID. False means that it has certainly not left.
-func (n *Node) sendJSON(to string, message any) bool {
-	body, err := jsonl.Marshal(message)
-	if err != nil {
-		n.cfg.Drops.Add(drops.BadOutput, "dest", to, "error", err)
-		return false
-	}
-	return n.cfg.Send(n.cfg.NameOf(to), n.withIDs(body, to))
 }

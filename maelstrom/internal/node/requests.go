@@ -38,6 +38,7 @@ type request struct {
 	decoded any
 }
 
+// timeLeft returns the time until the deadline.
 func (r *request) timeLeft() time.Duration { return time.Until(r.deadline) }
 
 // extendDeadline adopts a new estimate of the timeout, and reports whether that leaves time.
@@ -76,6 +77,7 @@ type outcome struct {
 	overloaded bool
 }
 
+// rejected returns the outcome for an error.
 func rejected(code int, text string) outcome { return outcome{reply: backend.Error(code, text)} }
 
 // Submit implements backend.Backend.
@@ -148,6 +150,7 @@ func (n *Node) replyOrRetry(r *request, o outcome, done func(backend.Reply)) {
 	done(reply)
 }
 
+// shuttingDown is the reply of a node that accepts no more requests.
 var shuttingDown = backend.Error(official.TemporarilyUnavailable,
 	"not executed: this node is shutting down")
 
@@ -215,4 +218,37 @@ func failed(err error) outcome {
 		return rejected(official.MalformedRequest, err.Error())
 	}
 	return rejected(official.Crash, "the outcome is unknown: the request may still take effect")
+}
+
+// proxyHost is a Node as package proxy sees it.
+type proxyHost struct{ *Node }
+
+// connectProxy gives the node both sides of the proxy protocol.
+func (n *Node) connectProxy() {
+	n.proxy = newProxy(proxyHost{n}, n.cfg.Drops)
+	n.proxied = newProxyMember(proxyHost{n}, n.cfg.Drops)
+}
+
+func (h proxyHost) Run() uint64                      { return h.run() }
+func (h proxyHost) IsPeer(id string) bool            { return h.cfg.IsPeer(h.cfg.NameOf(id)) }
+func (h proxyHost) Send(id string, message any) bool { return h.sendJSON(id, message) }
+
+func (h proxyHost) NewRequest(r backend.Request) *request { return h.newRequest(r) }
+
+func (h proxyHost) Nodes(status *raft.Status) (ids []raft.NodeID) {
+	for _, name := range h.nodes() {
+		ids = append(ids, h.idOf(name, status))
+	}
+	return ids
+}
+
+func (h proxyHost) Serve(r *request, done func(outcome)) {
+	if !h.accept() {
+		done(outcome{reply: shuttingDown})
+		return
+	}
+	h.serve(r, func(o outcome) {
+		done(o)
+		h.pending.Done()
+	})
 }

@@ -237,18 +237,18 @@ func TestProxyWithoutALink(t *testing.T) {
 // A request may reach the proxy just before or after the node has closed it.
 func TestClosedProxyAnswersOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n := newCounterNode(t, "n3", lose)
+		p := newProxy(loneNode{}, nil)
 		body, _ := jsonl.ParseObject([]byte(`{"type":"add"}`))
 		outcomes := make(chan outcome, 10)
 		forward := func() {
-			r := n.newRequest(backend.Request{Body: body, Timeout: time.Second})
+			r := &request{Request: backend.Request{Body: body, Timeout: time.Second}}
 			r.deadline = time.Now().Add(r.Timeout)
-			n.proxy.forward(r, func(o outcome) { outcomes <- o })
+			p.forward(r, func(o outcome) { outcomes <- o })
 		}
 		forward()
 		synctest.Wait()
-		for r := range n.proxy.requests {
-			n.proxy.close()
+		for r := range p.requests {
+			p.close()
 			r.timer.Reset(0) // as if it had fired, and had waited for the mutex
 		}
 		forward()
@@ -282,3 +282,10 @@ func TestMemberSaysThatAnErrorIsNotFinal(t *testing.T) {
 		}
 	})
 }
+
+// loneNode has no peer to forward to.
+type loneNode struct{ proxyNode }
+
+func (loneNode) Status() raft.Status              { return raft.Status{} }
+func (loneNode) Nodes(*raft.Status) []raft.NodeID { return nil }
+func (loneNode) IsPeer(string) bool               { return false }

@@ -14,9 +14,6 @@ import (
 )
 
 const (
-	// MaxConnections limits the connections of clients, if the process may open so many files. An
-	// idle one costs 25 KB of memory, or 60 KB with TLS.
-	MaxConnections = 6000
 	// minConnections is the lowest limit with which a node starts.
 	minConnections = 16
 	// reservedFiles are left for the node's data, its certificates and DNS. Each node of the cluster
@@ -149,3 +146,7 @@ func (c *connections) remove(conn net.Conn) {
 		delete(c.elements, conn)
 	}
 }
+
+// MaxConnections limits the connections of clients, if the process may open so many files. An
+// idle one costs 25 KB of memory, or 60 KB with TLS.
+const MaxConnections = 6000

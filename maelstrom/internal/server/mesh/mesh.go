@@ -43,8 +43,8 @@ const (
 	Protocol     = protocolName + "/8"
 	protocolName = "maelstrom"
 
-	// MaxLine is the length in bytes of the longest line. MaxQueue bytes may wait for one peer.
-	MaxLine, MaxQueue = 16 << 20, 2 * MaxLine
+	// MaxQueue is how many bytes may wait for one peer.
+	MaxQueue = 2 * MaxLine
 
 	// After a partition heals, the kernel may take many seconds to retry an old connection. So each
 	// end closes one that is silent for MaxSilence, and the sender dials until it has a new one.
@@ -236,3 +236,6 @@ func (m *Mesh) Broadcast(line []byte) {
 		l.out.pass(line)
 	}
 }
+
+// MaxLine is the length in bytes of the longest line on a link or a stream.
+const MaxLine = 16 << 20
