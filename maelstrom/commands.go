@@ -1,17 +1,15 @@
 package maelstrom
 
 import (
-	"context"
 	"fmt"
 	"os"
 	"path/filepath"
-	"strings"
 
 	"github.com/alecthomas/kong"
 
 	"maelraft/internal/base/cli"
+	"maelraft/maelstrom/internal/operator"
 	"maelraft/maelstrom/service"
-	"maelraft/maelstrom/transport"
 )
 
 // Main is the whole main function of a program that replicates a service. Without arguments the
@@ -26,15 +24,15 @@ func Main[C, R any](s service.Service[C, R]) {
 		cli.Exit(p.name, err)
 	}
 	var commands struct {
-		Version kong.VersionFlag `help:"Show the version."`
-		Node    nodeCommand      `cmd:"" default:"withargs" help:"Run a Maelstrom node on stdin and stdout. The default."`
-		Serve   ServeCommand     `cmd:"" help:"Run a durable cluster, on this machine or on several. Clients use HTTP."`
-		Status  StatusCommand    `cmd:"" help:"Show the members of a running cluster, and what is wrong with them."`
-		Member  MemberCommand    `cmd:"" help:"List, add and remove the members of a running cluster, or transfer its leadership."`
-		Backup  BackupCommand    `cmd:"" help:"Write a backup of a running cluster."`
-		Restore RestoreCommand   `cmd:"" help:"Make the data directory of a node of a new cluster from a backup."`
-		Certs   CertsCommand     `cmd:"" help:"Make TLS certificates for the nodes and clients of a cluster."`
-		Inspect Inspection       `cmd:"" help:"Show what is in a node's data directory, without changing it."`
+		Version kong.VersionFlag        `help:"Show the version."`
+		Node    nodeCommand             `cmd:"" default:"withargs" help:"Run a Maelstrom node on stdin and stdout. The default."`
+		Serve   ServeCommand            `cmd:"" help:"Run a durable cluster, on this machine or on several. Clients use HTTP."`
+		Status  operator.StatusCommand  `cmd:"" help:"Show the members of a running cluster, and what is wrong with them."`
+		Member  operator.MemberCommand  `cmd:"" help:"List, add and remove the members of a running cluster, or transfer its leadership."`
+		Backup  operator.BackupCommand  `cmd:"" help:"Write a backup of a running cluster."`
+		Restore operator.RestoreCommand `cmd:"" help:"Make the data directory of a node of a new cluster from a backup."`
+		Certs   operator.CertsCommand   `cmd:"" help:"Make TLS certificates for the nodes and clients of a cluster."`
+		Inspect operator.Inspection     `cmd:"" help:"Show what is in a node's data directory, without changing it."`
 	}
 	commands.Node.program, commands.Serve.program = p, p
 	commands.Backup.Service, commands.Restore.Service = &a.service, &a.service
@@ -79,12 +77,20 @@ func (c nodeCommand) Run() error {
 	return a.runProcess()
 }
 
-// findRemotes contacts nodes, whose addresses may be separate arguments or lists with commas.
-func findRemotes(addresses []string, tlsDir string) ([]*transport.Remote, error) {
-	list := strings.Join(addresses, ",")
-	remotes, err := transport.FindRemotes(context.Background(), strings.Split(list, ","), tlsDir)
-	if err != nil {
-		return remotes, cli.BadArguments(fmt.Errorf("%s: %w", list, err))
-	}
-	return remotes, nil
-}
+// The operator's commands, for a program with a command line of its own, such as maelraft.
+type (
+	// AttachCommand runs a Maelstrom node that forwards requests to a cluster.
+	AttachCommand = operator.AttachCommand
+	// BackupCommand writes a backup.
+	BackupCommand = operator.BackupCommand
+	// CertsCommand makes TLS certificates.
+	CertsCommand = operator.CertsCommand
+	// Inspection shows a data directory.
+	Inspection = operator.Inspection
+	// MemberCommand lists and changes the members.
+	MemberCommand = operator.MemberCommand
+	// RestoreCommand makes a data directory from a backup.
+	RestoreCommand = operator.RestoreCommand
+	// StatusCommand shows the health of a cluster.
+	StatusCommand = operator.StatusCommand
+)

@@ -4,9 +4,9 @@
 // same without the command line. [ServeUntil], [RunBuiltinServer] and [Options.Run] run one of
 // the built-in services, by default lin-kv.
 //
-// This package has options, wiring, and in cmd_*.go the operator's commands.
-// docs/develop/architecture.md follows a request through the packages below it, and
-// docs/cluster/reference/protocol.md describes the requests and their limits.
+// This package has only options and wiring. docs/develop/architecture.md follows a request through
+// the packages below it, and docs/cluster/reference/protocol.md describes the requests and their
+// limits.
 //
 // Package systemtest has the tests of whole nodes and clusters.
 package maelstrom

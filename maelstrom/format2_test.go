@@ -13,33 +13,6 @@ import (
 	"maelraft/raft/wal"
 )
 
-func TestFormat2Identity(t *testing.T) {
-	type voters = []raft.NodeID
-	for name, c := range map[string]struct {
-		options storageOptions
-		voters  voters
-		refusal string
-	}{
-		"another order":    {storageOptions{ClusterName: "maelraft"}, voters{"n3", "n1", "n2"}, ""},
-		"the first voters": {storageOptions{InitialVoters: 2}, voters{"n2", "n1"}, ""},
-		"the same run":     {storageOptions{ClusterName: "a"}, voters{"n1", "n2", "n3"}, ""},
-		"another run":      {storageOptions{ClusterName: "b"}, voters{"n1", "n2", "n3"}, `run "a"`},
-		"fewer nodes":      {storageOptions{}, voters{"n1", "n2"}, "nodes n1,n2,n3"},
-		"more nodes":       {storageOptions{}, voters{"n1", "n2", "n3", "n4"}, "nodes n1,n2,n3"},
-		"other voters":     {storageOptions{InitialVoters: 2}, voters{"n1", "n"}, "nodes n1,n2,n3"},
-	} {
-		old := wal.Format2{Cluster: "n1,n2,n3", Run: "a"}
-		c.options.Voters = c.voters
-		err := adoptFormat2(&old, c.options)
-		if c.refusal == "" && (err != nil || old.Cluster != c.options.ClusterName) {
-			t.Errorf("%s: cluster %q, %v", name, old.Cluster, err)
-		}
-		if c.refusal != "" && (err == nil || !strings.Contains(err.Error(), c.refusal)) {
-			t.Errorf("%s: got %v, want %s", name, err, c.refusal)
-		}
-	}
-}
-
 // An old command is marked, and stays readable even if no client could send it today.
 func TestFormat2Commands(t *testing.T) {
 	wide := "[" + strings.Repeat("{},", kv.MaxMembers) + "{}]"

@@ -16,7 +16,7 @@ import (
 
 // serveMetrics serves the metrics and probes of a node on stdin and stdout on --metrics-addr, if
 // that is set, until stop is called. The node runs without them if the address is not available.
-// Under serve, the transport does this.
+// Under serve, the server does this.
 func (o Options) serveMetrics(
 	n *overlay.Node, name string, place int, isStopping func() bool, log *slog.Logger,
 ) (stop func()) {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"maelraft/kv"
+	"maelraft/maelstrom/internal/operator"
 	"maelraft/raft"
 	"maelraft/raft/core"
 	"maelraft/raft/session"
@@ -12,12 +13,12 @@ import (
 
 func TestSkipEntriesIsValidated(t *testing.T) {
 	for _, list := range []string{"x", "0", "-1", "1,", "1.5", "null", "1],[2"} {
-		offline := BackupCommand{Timeout: time.Second, Offline: true, SkipEntries: list}
+		offline := operator.BackupCommand{Timeout: time.Second, Offline: true, SkipEntries: list}
 		if (Options{SkipEntries: list}).Validate() == nil || offline.Validate() == nil {
 			t.Errorf("%q is accepted", list)
 		}
 	}
-	if (BackupCommand{Timeout: time.Second, SkipEntries: "1"}).Validate() == nil {
+	if (operator.BackupCommand{Timeout: time.Second, SkipEntries: "1"}).Validate() == nil {
 		t.Error("the flag is ignored without --offline")
 	}
 }

@@ -18,8 +18,9 @@ import (
 	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/backend/drops"
 	"maelraft/maelstrom/internal/node/builtin"
+	"maelraft/maelstrom/internal/server"
+	"maelraft/maelstrom/internal/storage"
 	"maelraft/maelstrom/service"
-	"maelraft/maelstrom/transport"
 	"maelraft/raft/wal"
 )
 
@@ -30,6 +31,9 @@ const servedElectionTimeout = 500
 var errInitialVoters = errors.New("--initial-voters: leave it out: " +
 	"under serve, nodes learn the initial voters from their peers")
 
+// ServerOptions say which nodes to serve, and how. They are the flags of serve.
+type ServerOptions = server.Options
+
 // RunServer runs a service as one node of a durable cluster, or with t.Local as a whole cluster on
 // this machine, until the context ends. It prints each node's address to out once the node takes
 // requests, and logs to stderr. The data directory, the cluster name and the client timeout come
@@ -38,7 +42,7 @@ var errInitialVoters = errors.New("--initial-voters: leave it out: " +
 // With t.Local it starts the running program once for each node, with the command line of [Main]:
 // serve, its flags, "--" and t.NodeArgs. The program must then call RunServer with those options.
 func RunServer[C, R any](
-	ctx context.Context, s service.Service[C, R], t transport.Options, out io.Writer, o Options,
+	ctx context.Context, s service.Service[C, R], t ServerOptions, out io.Writer, o Options,
 ) error {
 	a, err := userApp(s, o)
 	if err != nil {
@@ -48,7 +52,7 @@ func RunServer[C, R any](
 }
 
 // RunBuiltinServer is [RunServer] for the built-in service that o.Workload selects.
-func RunBuiltinServer(ctx context.Context, t transport.Options, out io.Writer, o Options) error {
+func RunBuiltinServer(ctx context.Context, t ServerOptions, out io.Writer, o Options) error {
 	a, err := builtinApp(o)
 	if err != nil {
 		return err
@@ -56,14 +60,14 @@ func RunBuiltinServer(ctx context.Context, t transport.Options, out io.Writer, o
 	return a.runServer(ctx, t, out)
 }
 
-func (a app) runServer(ctx context.Context, t transport.Options, out io.Writer) error {
+func (a app) runServer(ctx context.Context, t ServerOptions, out io.Writer) error {
 	if err := t.Validate(); err != nil {
 		return cli.BadArguments(err)
 	}
 	if t.ID != "" && !t.Child && a.InitialVoters > 0 {
 		return cli.BadArguments(errInitialVoters)
 	}
-	if err := cmp.Or(checkRestoreFinished(t), checkServedLog(t)); err != nil {
+	if err := cmp.Or(storage.CheckRestoreFinished(t), storage.CheckServedLog(t)); err != nil {
 		return err
 	}
 	if t.Bin != "" { // our node only provides Maelstrom's services to that program
@@ -91,12 +95,12 @@ func (a app) runServer(ctx context.Context, t transport.Options, out io.Writer) 
 	if err != nil {
 		return err
 	}
-	locked := &lockedDir{FS: dir}
-	defer locked.release()
+	locked := &storage.LockedDir{FS: dir}
+	defer locked.Release()
 	a.fs = locked
 	registry := prometheus.NewRegistry()
 	metricsAddr := a.MetricsAddr
-	a.Metrics, a.MetricsAddr = registry, "" // the transport serves them
+	a.Metrics, a.MetricsAddr = registry, "" // the server serves them
 	stderr := logs.NewWriter(os.Stderr)
 	defer stderr.Close()
 	log := stderr.Logger(a.LogLevel)
@@ -106,19 +110,19 @@ func (a app) runServer(ctx context.Context, t transport.Options, out io.Writer) 
 		}
 		return a.start(c, drops.New(log), log)
 	}
-	return transport.Serve(ctx, t, transport.Own{
-		Start: start, LinkName: qualifiedName(t.ClusterName, a.service.Name, a.isLinKV),
-		Founders: voters, Metrics: registry, MetricsAddr: metricsAddr, Lock: locked.acquire,
-		CheckLog: locked.checkLog, Member: ownerOf(t.OwnDir()).Node,
+	return server.Serve(ctx, t, server.Own{
+		Start: start, LinkName: storage.QualifiedName(t.ClusterName, a.service.Name, a.isLinKV),
+		Founders: voters, Metrics: registry, MetricsAddr: metricsAddr, Lock: locked.Acquire,
+		CheckLog: locked.CheckLog, Member: storage.OwnerOf(t.OwnDir()).Node,
 	}, out)
 }
 
 // replacedFlags returns the node's flags whose values forServer replaces by those of serve.
-func (o Options) replacedFlags(t transport.Options) (flags []string) {
+func (o Options) replacedFlags(t ServerOptions) (flags []string) {
 	if o.DataDir != "" && o.DataDir != t.DataDir {
 		flags = append(flags, "--data-dir")
 	}
-	if !slices.Contains([]string{"", defaultClusterName, t.ClusterName}, o.ClusterName) {
+	if !slices.Contains([]string{"", storage.DefaultClusterName, t.ClusterName}, o.ClusterName) {
 		flags = append(flags, "--cluster-name")
 	}
 	if o.ClientTimeout != 0 && o.ClientTimeout != t.ClientTimeout {
@@ -128,7 +132,7 @@ func (o Options) replacedFlags(t transport.Options) (flags []string) {
 }
 
 // forServer returns the options of a node on a real network.
-func (o Options) forServer(t transport.Options) Options {
+func (o Options) forServer(t ServerOptions) Options {
 	o.DataDir, o.ClusterName, o.ClientTimeout = t.OwnDir(), t.ClusterName, t.ClientTimeout
 	o.Prompt = true  // no simulated network queues the requests
 	o.Copies = false // on a TCP connection, a copy cannot overtake its original
@@ -143,13 +147,13 @@ func (o Options) forServer(t transport.Options) Options {
 
 // initialVoters returns the initial voters that the node's data directory records, or nil for a new
 // node. In a cluster on this machine, the directory of any node will do.
-func initialVoters(t transport.Options) []string {
+func initialVoters(t ServerOptions) []string {
 	if t.Local == 0 {
-		return Founders(t.OwnDir())
+		return storage.Founders(t.OwnDir())
 	}
 	for i := 1; i <= t.Local; i++ {
 		t.ID = fmt.Sprintf("n%d", i)
-		if voters := Founders(t.OwnDir()); len(voters) > 0 {
+		if voters := storage.Founders(t.OwnDir()); len(voters) > 0 {
 			return voters
 		}
 	}

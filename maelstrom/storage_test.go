@@ -17,44 +17,11 @@ import (
 	"maelraft/internal/base/datadir"
 	"maelraft/internal/simfs"
 	"maelraft/maelstrom/internal/backend"
+	"maelraft/maelstrom/internal/operator"
 	"maelraft/maelstrom/internal/server/mesh"
 	"maelraft/raft"
 	"maelraft/raft/wal"
 )
-
-// A node without a data directory has its log only once, in Raft.
-func TestMemoryStorageKeepsNoLog(t *testing.T) {
-	storage, err := openStorage(storageOptions{}, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := storage.Write(raft.Update{Entries: []raft.Entry{{Index: 1, Term: 1}}}); err != nil {
-		t.Fatal(err)
-	}
-	if saved, err := storage.Load(); len(saved.Entries) > 0 || err != nil {
-		t.Errorf("loaded %v, %v", saved.Entries, err)
-	}
-}
-
-// The driver only logs a failure of its last write, and the log's own Close does not repeat it.
-func TestCloseReturnsAnEarlierFailure(t *testing.T) {
-	fs := simfs.New(nil)
-	disk, err := wal.Open(wal.Options{FS: fs, Identity: wal.Identity{Node: "n1"}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	fs.Fault = func(simfs.Op) (int, error) { return 0, io.ErrShortWrite }
-	if disk.Write(raft.Update{Lives: 1}) == nil || newMeteredDisk(disk).Close() == nil {
-		t.Error("the failure is hidden")
-	}
-}
-
-func TestMemoryByDefault(t *testing.T) {
-	storage, err := openStorage(storageOptions{Node: "n1"}, nil)
-	if _, inMemory := storage.(*memoryStorage); err != nil || !inMemory {
-		t.Errorf("%T, %v", storage, err)
-	}
-}
 
 func TestWritesSurviveARestart(t *testing.T) {
 	o := Options{DataDir: filepath.Join(t.TempDir(), "made", "on the way"), ClusterName: "a"}
@@ -66,7 +33,7 @@ func TestWritesSurviveARestart(t *testing.T) {
 		t.Errorf("answered %q, %v", answers, err)
 	}
 	var out strings.Builder
-	if err := (Inspection{Dir: o.DataDir, Entries: true}).Write(&out); err != nil || !strings.Contains(out.String(), `"key":"x","value":[1]`) {
+	if err := (operator.Inspection{Dir: o.DataDir, Entries: true}).Write(&out); err != nil || !strings.Contains(out.String(), `"key":"x","value":[1]`) {
 		t.Errorf("inspected: %v\n%s", err, out.String())
 	}
 }

@@ -11,7 +11,6 @@ import (
 
 	"maelraft/internal/base/jsonl"
 	"maelraft/maelstrom/internal/backend"
-	"maelraft/maelstrom/internal/server/mesh"
 )
 
 // nameRetry is how long an attached node waits for the name of the test before it asks again.
@@ -39,7 +38,7 @@ func Attach(
 				_ = a.remote.Close()
 			}
 		}()
-		for lines := jsonl.NewReader(in, mesh.MaxLine); ; {
+		for lines := jsonl.NewReader(in, backend.MaxLine); ; {
 			switch line, err := lines.Next(); {
 			case jsonl.IsTooLong(err):
 				fmt.Fprintln(logs, "dropped a line:", err)
@@ -85,7 +84,7 @@ func (a *attached) handle(ctx context.Context, m jsonl.Message) {
 		a.setTest(name)
 	case id != nil && a.remote != nil:
 		a.requests.Go(func() {
-			reply := withoutCodeZero(backend.Verbatim(a.forward(ctx, m.Body)))
+			reply := backend.WithoutCodeZero(backend.Verbatim(a.forward(ctx, m.Body)))
 			a.send(m.Src, reply.Append(nil, id))
 		})
 	}

@@ -1,3 +1,5 @@
+// Package transport is the client of a running cluster. [FindRemotes] returns a [Remote] for each
+// node, and [Attach] lets a test bench use them in place of nodes of its own.
 package transport
 
 import (
@@ -20,12 +22,10 @@ import (
 	"maelraft/internal/base/jsonl"
 	"maelraft/internal/base/sockets"
 	"maelraft/maelstrom/internal/backend"
-	"maelraft/maelstrom/internal/server/httpapi"
-	"maelraft/maelstrom/internal/server/mesh"
 )
 
-// requestTimeout limits a request for the status, the metrics or the faults, including the dial.
-const requestTimeout = 2 * sockets.DialTimeout
+// RequestTimeout limits a request for the status, the metrics or the faults, including the dial.
+const RequestTimeout = 2 * sockets.DialTimeout
 
 // Remote is a node of a running cluster, as a client sees it.
 type Remote struct {
@@ -44,11 +44,11 @@ type Remote struct {
 // argument is invalid, it returns an error and no nodes. If no node answers, it returns both.
 func FindRemotes(ctx context.Context, addresses []string, tlsDir string) ([]*Remote, error) {
 	dial := sockets.DialFrom(&net.TCPAddr{})
-	return findRemotes(ctx, addresses, sockets.ClientCredentials(tlsDir), dial)
+	return DialRemotes(ctx, addresses, sockets.ClientCredentials(tlsDir), dial)
 }
 
-// findRemotes is FindRemotes with the caller's own credentials and connections.
-func findRemotes(
+// DialRemotes is FindRemotes with the caller's own credentials and connections.
+func DialRemotes(
 	ctx context.Context, addresses []string, own *sockets.Credentials, dial sockets.Dialer,
 ) ([]*Remote, error) {
 	if own != nil {
@@ -61,7 +61,7 @@ func findRemotes(
 		return dial(ctx, address)
 	}
 	client := &http.Client{CheckRedirect: checkRedirect, Transport: &http.Transport{
-		MaxIdleConnsPerHost: httpapi.MaxConnections / 2, // or most requests would reconnect
+		MaxIdleConnsPerHost: backend.MaxConnections / 2, // or most requests would reconnect
 		DialContext:         connect,
 		DialTLSContext:      connect,
 	}}
@@ -76,7 +76,7 @@ func findRemotes(
 		}
 		r := &Remote{Address: plain, url: own.Scheme() + plain, http: client}
 		remotes[i] = r
-		all.Go(func() { r.Err = r.fetchStatus(ctx) })
+		all.Go(func() { r.Err = r.FetchStatus(ctx) })
 	}
 	all.Wait()
 	for _, r := range remotes {
@@ -101,8 +101,8 @@ func checkRedirect(next *http.Request, earlier []*http.Request) error {
 	return nil
 }
 
-// fetchStatus sets r.Status.
-func (r *Remote) fetchStatus(ctx context.Context) error {
+// FetchStatus sets r.Status.
+func (r *Remote) FetchStatus(ctx context.Context) error {
 	answer, err := r.do(ctx, http.MethodGet, "/status", nil)
 	deadline := time.Now().Add(sockets.LookupTimeout)
 	for errors.Is(err, sockets.ErrLookupPending) && time.Now().Before(deadline) {
@@ -132,7 +132,7 @@ func (r *Remote) Timeout() time.Duration {
 // Each call is a new request, whatever its msg_id, so a write that is sent again may be executed
 // twice. A client that retries needs a name; docs/cluster/cluster.md has one.
 func (r *Remote) Ask(ctx context.Context, body []byte) (answer []byte) {
-	request, err := httpapi.ParseRequest(body)
+	request, err := backend.ParseRequest(body)
 	if err != nil {
 		return errorBody(official.MalformedRequest, err.Error())
 	}
@@ -189,7 +189,7 @@ func (r *Remote) Faults(ctx context.Context) (f Faults, err error) {
 
 // Messages returns how many messages the node has sent to its peers since it started, by type.
 func (r *Remote) Messages(ctx context.Context) (map[string]int, error) {
-	answer, status, err := r.request(ctx, http.MethodGet, "/metrics", nil)
+	answer, status, err := r.Request(ctx, http.MethodGet, "/metrics", nil)
 	if err != nil {
 		return nil, err
 	}
@@ -202,7 +202,7 @@ func (r *Remote) Messages(ctx context.Context) (map[string]int, error) {
 		return nil, err
 	}
 	sent := map[string]int{}
-	for _, m := range families[mesh.MessagesMetric].GetMetric() {
+	for _, m := range families[backend.MessagesMetric].GetMetric() {
 		for _, label := range m.GetLabel() {
 			sent[label.GetValue()] = int(m.GetCounter().GetValue())
 		}
@@ -212,7 +212,7 @@ func (r *Remote) Messages(ctx context.Context) (map[string]int, error) {
 
 // do returns the JSON object with which the node responds.
 func (r *Remote) do(ctx context.Context, method, path string, body []byte) ([]byte, error) {
-	answer, status, err := r.request(ctx, method, path, body)
+	answer, status, err := r.Request(ctx, method, path, body)
 	if err != nil {
 		return nil, err
 	}
@@ -222,18 +222,18 @@ func (r *Remote) do(ctx context.Context, method, path string, body []byte) ([]by
 	return answer, nil
 }
 
-// request returns the body and the status line of a response, within a few seconds.
-func (r *Remote) request(
+// Request returns the body and the status line of a response, within a few seconds.
+func (r *Remote) Request(
 	ctx context.Context, method, path string, body []byte,
 ) (answer []byte, status string, err error) {
-	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	ctx, cancel := context.WithTimeout(ctx, RequestTimeout)
 	defer cancel()
 	response, err := r.Open(ctx, method, path, body)
 	if err != nil {
 		return nil, "", err
 	}
 	defer response.Body.Close()
-	answer, err = io.ReadAll(io.LimitReader(response.Body, mesh.MaxLine))
+	answer, err = io.ReadAll(io.LimitReader(response.Body, backend.MaxLine))
 	if answer = bytes.TrimSpace(answer); err == nil && sockets.WantsTLS(answer) {
 		err = sockets.ErrWantsTLS
 	}
@@ -271,4 +271,17 @@ func (r *Remote) send(request *http.Request) (*http.Response, error) {
 		err = errors.Unwrap(err) // from a *url.Error, which begins with the address
 	}
 	return response, err
+}
+
+// Sibling returns a Remote for another address, with the same credentials and no status yet.
+func (r *Remote) Sibling(address string) *Remote {
+	scheme := strings.TrimSuffix(r.url, r.Address)
+	return &Remote{Address: address, url: scheme + address, http: r.http}
+}
+
+// RefusalIn returns the reason in the body of a response that is not a success.
+func RefusalIn(response *http.Response) error {
+	const maxReason = 1 << 10 // bytes
+	reason, _ := io.ReadAll(io.LimitReader(response.Body, maxReason))
+	return errors.New(string(bytes.TrimSpace(reason)))
 }

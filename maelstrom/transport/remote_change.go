@@ -12,7 +12,6 @@ import (
 
 	"maelraft/internal/base/jsonl"
 	"maelraft/maelstrom/internal/backend"
-	"maelraft/maelstrom/internal/server/mesh"
 )
 
 // Administer is Ask for an operator's request. It waits as long as a membership change may take.
@@ -39,7 +38,7 @@ func (r *Remote) post(ctx context.Context, body []byte) ([]byte, error) {
 		return nil, err
 	}
 	defer response.Body.Close()
-	answer, err := io.ReadAll(io.LimitReader(response.Body, mesh.MaxLine))
+	answer, err := io.ReadAll(io.LimitReader(response.Body, backend.MaxLine))
 	if err != nil {
 		return nil, err
 	}

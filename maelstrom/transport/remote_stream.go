@@ -14,8 +14,7 @@ import (
 
 	"maelraft/internal/base/bounded"
 	"maelraft/internal/base/jsonl"
-	"maelraft/maelstrom/internal/server/httpapi"
-	"maelraft/maelstrom/internal/server/mesh"
+	"maelraft/maelstrom/internal/backend"
 )
 
 // notSentError is why a request has certainly not been sent.
@@ -91,7 +90,7 @@ func (s *remoteStream) open() {
 		s.close(err)
 		return
 	}
-	request.Header = http.Header{"Connection": {"Upgrade"}, "Upgrade": {httpapi.StreamProtocol}}
+	request.Header = http.Header{"Connection": {"Upgrade"}, "Upgrade": {backend.StreamProtocol}}
 	response, err := s.remote.send(request)
 	if err != nil {
 		s.close(err)
@@ -154,7 +153,7 @@ func (s *remoteStream) expire() {
 
 // readReplies delivers replies until the connection breaks.
 func (s *remoteStream) readReplies(conn io.Reader) error {
-	for lines := jsonl.NewReader(conn, mesh.MaxLine); ; {
+	for lines := jsonl.NewReader(conn, backend.MaxLine); ; {
 		line, err := lines.Next()
 		switch {
 		case jsonl.IsTooLong(err):

@@ -1,5 +1,5 @@
 // Package backend is the seam between a node and the front end that connects it with the world:
-// package stdio under Maelstrom, package transport under serve. A front end parses, limits and
+// package stdio under Maelstrom, package server under serve. A front end parses, limits and
 // delivers messages, and knows nothing of Raft. A Backend does no network I/O.
 package backend
 

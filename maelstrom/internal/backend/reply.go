@@ -152,3 +152,12 @@ var (
 
 // IsTimeout reports whether the reply is an error with code 0, such as NoReply.
 func (r Reply) IsTimeout() bool { return r.IsError() && r.Code == official.Timeout }
+
+// WithoutCodeZero prepares a reply for a Maelstrom node or client. It replaces the error code 0
+// (timeout) by 13, which also leaves the outcome open: Maelstrom's Go client takes 0 for success.
+func WithoutCodeZero(reply Reply) Reply {
+	if reply.IsTimeout() {
+		return Error(official.Crash, reply.Text)
+	}
+	return reply
+}

@@ -8,6 +8,7 @@ import (
 
 	"maelraft/internal/base/jsonl"
 	"maelraft/maelstrom/internal/backend"
+	"maelraft/maelstrom/internal/node/request"
 	"maelraft/raft"
 )
 
@@ -25,11 +26,11 @@ var adminTypes = append([]string{
 
 // isMembershipChange reports whether a request changes the members or their addresses. Only a
 // dynamic front end has addresses.
-func (n *Node) isMembershipChange(r *request) bool {
-	if r.typ == backend.TypeSetAddresses {
+func (n *Node) isMembershipChange(r *request.Request) bool {
+	if r.Type == backend.TypeSetAddresses {
 		return n.cfg.IsDynamic()
 	}
-	return slices.Contains(membershipChanges, r.typ)
+	return slices.Contains(membershipChanges, r.Type)
 }
 
 // refusals has the error code and the text for each reason why Raft rejects a change.
@@ -77,30 +78,30 @@ func (n *Node) adminReply(typ string, status raft.Status) backend.Reply {
 }
 
 // configuration returns the members as this node knows them, if it is one of them.
-func (n *Node) configuration() outcome {
+func (n *Node) configuration() request.Outcome {
 	status := n.Status()
 	switch {
 	case status.Failed:
-		return rejected(official.TemporarilyUnavailable, "this node has failed; see its log")
+		return request.Rejected(official.TemporarilyUnavailable, "this node has failed; see its log")
 	case !status.Configuration.Member(status.ID):
 		return failed(raft.ErrNotServing)
 	}
-	return outcome{reply: n.adminReply(backend.TypeConfiguration, status)}
+	return request.Outcome{Reply: n.adminReply(backend.TypeConfiguration, status)}
 }
 
 // change asks Raft for a change, and calls done when it has taken effect or failed.
-func (n *Node) change(r *request, change raft.Change, done func(outcome)) {
-	n.replica.Ask(change, r.timeLeft(), func(err error) {
+func (n *Node) change(r *request.Request, change raft.Change, done func(request.Outcome)) {
+	n.replica.Ask(change, r.TimeLeft(), func(err error) {
 		n.reportMembers() // the only member of a cluster sends no messages
 		if err != nil {
 			done(changeFailed(change.Kind, err))
 			return
 		}
-		done(outcome{reply: n.adminReply(r.typ, n.Status())})
+		done(request.Outcome{Reply: n.adminReply(r.Type, n.Status())})
 	})
 }
 
-func changeFailed(kind raft.ChangeKind, err error) outcome {
+func changeFailed(kind raft.ChangeKind, err error) request.Outcome {
 	var reason raft.Refusal
 	errors.As(err, &reason)
 	refusal, isRefusal := refusals[reason]
@@ -114,5 +115,5 @@ func changeFailed(kind raft.ChangeKind, err error) outcome {
 		refusal.text = "the cluster would lose its quorum: " +
 			"too few of the remaining voters are reachable and caught up"
 	}
-	return rejected(refusal.code, "not changed: "+refusal.text)
+	return request.Rejected(refusal.code, "not changed: "+refusal.text)
 }

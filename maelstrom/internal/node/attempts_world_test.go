@@ -14,6 +14,8 @@ import (
 	"maelraft/internal/base/jsonl"
 	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/backend/drops"
+	"maelraft/maelstrom/internal/node/proxy"
+	"maelraft/maelstrom/internal/node/request"
 	"maelraft/maelstrom/service"
 	"maelraft/raft"
 	"maelraft/raft/driver"
@@ -28,7 +30,7 @@ const (
 	modelTimeout = 800 * time.Millisecond
 	modelLatency = 3 * time.Millisecond
 	// A proxy sends this many attempts per timeout if it tries both members in each round.
-	modelAttempts = 2 * (hedgeParts + 1)
+	modelAttempts = 2 * (proxy.HedgeParts + 1)
 )
 
 type world struct {
@@ -228,7 +230,7 @@ func (w *world) nextFate() {
 
 // carryAttempt delivers an attempt twice, unless its fate delays it.
 func (w *world) carryAttempt(to string, message jsonl.Object) {
-	var m proxyMessage
+	var m proxy.Message
 	_ = json.Unmarshal(message.Text(), &m)
 	deliver := func() { w.nodes[to].Receive("n3", message) }
 	w.sent, w.current = append(w.sent, deliver), fate{}
@@ -263,7 +265,7 @@ func (w *world) carryReply(from string, message jsonl.Object) {
 		w.nodes["n3"].Receive(from, message)
 		return
 	}
-	var m proxyReply
+	var m proxy.Reply
 	_ = json.Unmarshal(message.Text(), &m)
 	if m.Run > w.disks[from] {
 		w.broken = append(w.broken, "a member announces a run that is not durable")
@@ -286,7 +288,7 @@ func (w *world) carryReply(from string, message jsonl.Object) {
 		w.doubts++
 		m.Body, m.Large = []byte(`{"type":"other_ok","in_reply_to":1}`), 0
 	case isOvertaken:
-		delay += modelTimeout/hedgeParts + modelLatency
+		delay += modelTimeout/proxy.HedgeParts + modelLatency
 	}
 	text, _ := json.Marshal(m)
 	message, _ = jsonl.ParseObject(text)
@@ -375,13 +377,13 @@ func (m *modelReplica) attempt(do func()) {
 	})
 }
 
-func (m *modelReplica) execute(r *request, done func(outcome)) {
+func (m *modelReplica) execute(r *request.Request, done func(request.Outcome)) {
 	m.attempt(func() {
-		m.executor.execute(r, func(o outcome) {
-			if m.id == "n3" && o.forgotten {
+		m.executor.execute(r, func(o request.Outcome) {
+			if m.id == "n3" && o.Forgotten {
 				m.w.doubts++ // a member does not try again with a later Seen
 			}
-			m.w.resultArrived = m.w.resultArrived || m.id == "n3" && isResultOfMachine(o.reply)
+			m.w.resultArrived = m.w.resultArrived || m.id == "n3" && isResultOfMachine(o.Reply)
 			done(o)
 		})
 	})

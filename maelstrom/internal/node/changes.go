@@ -13,6 +13,7 @@ import (
 	"maelraft/internal/base/naming"
 	"maelraft/internal/base/strict"
 	"maelraft/maelstrom/internal/backend"
+	"maelraft/maelstrom/internal/node/request"
 	"maelraft/raft"
 )
 
@@ -48,18 +49,18 @@ func (c changeRequest) fields() []string {
 }
 
 // serveChange serves a membership change or a leadership transfer.
-func (n *Node) serveChange(r *request, done func(outcome)) {
+func (n *Node) serveChange(r *request.Request, done func(request.Outcome)) {
 	c, err := n.parseChange(r)
 	switch {
 	case err != nil:
-		done(rejected(official.MalformedRequest, err.Error()))
+		done(request.Rejected(official.MalformedRequest, err.Error()))
 	case !n.cfg.IsDynamic() || len(c.nodes) == 0:
 		n.resolveAndChange(r, c, done)
 	default:
 		// A node that is behind would take a name for an earlier incarnation, and would report the
 		// removal of that one while the member of that name stays.
-		n.replica.barrier(r, func(o outcome) {
-			if o.reply.IsError() {
+		n.replica.barrier(r, func(o request.Outcome) {
+			if o.Reply.IsError() {
 				done(o)
 				return
 			}
@@ -68,14 +69,14 @@ func (n *Node) serveChange(r *request, done func(outcome)) {
 	}
 }
 
-func (n *Node) parseChange(r *request) (changeRequest, error) {
+func (n *Node) parseChange(r *request.Request) (changeRequest, error) {
 	f := jsonl.Fields{Object: r.Body}
-	c := changeRequest{kind: raft.ChangeKind(r.typ)}
+	c := changeRequest{kind: raft.ChangeKind(r.Type)}
 	if err := strict.Only(r.Body, c.fields()...); err != nil {
 		return c, err
 	}
 	switch {
-	case r.typ == backend.TypeTransfer:
+	case r.Type == backend.TypeTransfer:
 		c.kind = raft.Lead
 		if f.Get("node") != nil {
 			c.nodes = []string{f.Name("node")}
@@ -120,7 +121,7 @@ func (n *Node) checkNodes(c changeRequest) error {
 
 // resolveAndChange makes a change. It first removes the reservations of the names that it adds.
 // Those are changes of their own, which stay in effect if the rest fails.
-func (n *Node) resolveAndChange(r *request, c changeRequest, done func(outcome)) {
+func (n *Node) resolveAndChange(r *request.Request, c changeRequest, done func(request.Outcome)) {
 	status := n.Status()
 	members := n.membersOf(&status.Configuration)
 	change, refusal := n.resolve(c, members)
@@ -134,15 +135,15 @@ func (n *Node) resolveAndChange(r *request, c changeRequest, done func(outcome))
 		return
 	}
 	release := raft.Change{Kind: raft.Remove, Nodes: []raft.NodeID{reservation}}
-	n.change(r, release, func(o outcome) {
-		if o.reply.IsError() {
+	n.change(r, release, func(o request.Outcome) {
+		if o.Reply.IsError() {
 			done(o)
 			return
 		}
-		go n.resolveAndChange(r, c, func(o outcome) {
-			if o.reply.IsError() {
-				o.reply.Text = fmt.Sprintf("the reservation of %s has been removed; otherwise, %s",
-					n.name(reservation), o.reply.Text)
+		go n.resolveAndChange(r, c, func(o request.Outcome) {
+			if o.Reply.IsError() {
+				o.Reply.Text = fmt.Sprintf("the reservation of %s has been removed; otherwise, %s",
+					n.name(reservation), o.Reply.Text)
 			}
 			done(o)
 		})
@@ -160,7 +161,7 @@ func (n *Node) reservationFor(change raft.Change, members []backend.Member) (raf
 }
 
 // resolve returns the change for Raft, or else the reason to reject the request.
-func (n *Node) resolve(c changeRequest, members []backend.Member) (raft.Change, *outcome) {
+func (n *Node) resolve(c changeRequest, members []backend.Member) (raft.Change, *request.Outcome) {
 	change := raft.Change{Kind: c.kind, Addresses: map[raft.NodeID]string{}}
 	for _, node := range c.nodes {
 		id, refusal := n.resolveNode(c, node, members)
@@ -186,7 +187,9 @@ func (n *Node) resolve(c changeRequest, members []backend.Member) (raft.Change, 
 
 // resolveNode returns the ID for a node of a request. Only nodes that the front end can reach may
 // be added, but any member may be removed.
-func (n *Node) resolveNode(c changeRequest, node string, members []backend.Member) (string, *outcome) {
+func (n *Node) resolveNode(
+	c changeRequest, node string, members []backend.Member,
+) (string, *request.Outcome) {
 	name := n.cfg.NameOf(node)
 	member, isMember := backend.FindMember(members, name)
 	if c.adds() {
@@ -204,7 +207,9 @@ func (n *Node) resolveNode(c changeRequest, node string, members []backend.Membe
 }
 
 // resolveAdded is resolveNode for a node to add. member has its name, or is the zero Member.
-func (n *Node) resolveAdded(node, address string, member backend.Member) (string, *outcome) {
+func (n *Node) resolveAdded(
+	node, address string, member backend.Member,
+) (string, *request.Outcome) {
 	name := n.cfg.NameOf(node)
 	isTaken := member.ID != "" && !member.IsReserved()
 	isElsewhere := address != "" && member.Address != "" && address != member.Address
@@ -220,12 +225,12 @@ func (n *Node) resolveAdded(node, address string, member backend.Member) (string
 	return "", noSuchNode(node)
 }
 
-func noSuchNode(node string) *outcome {
+func noSuchNode(node string) *request.Outcome {
 	return refuse(official.MalformedRequest,
 		fmt.Sprintf("there is no node %q", jsonl.Excerpt([]byte(node))))
 }
 
-func refuse(code int, text string) *outcome {
-	o := rejected(code, text)
+func refuse(code int, text string) *request.Outcome {
+	o := request.Rejected(code, text)
 	return &o
 }

@@ -11,6 +11,7 @@ import (
 	"maelraft/internal/base/jsonl"
 	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/node/compare"
+	"maelraft/maelstrom/internal/node/proxy"
 	"maelraft/raft"
 )
 
@@ -20,12 +21,12 @@ import (
 const hashField = "hash"
 
 type hashRequest struct {
-	proxyMessage
+	proxy.Message
 	Hash compare.Request `json:"hash"`
 }
 
 type hashReply struct {
-	proxyReply
+	proxy.Reply
 	Hash *compare.Answer `json:"hash"`
 }
 
@@ -53,14 +54,14 @@ type hashKey struct {
 func (h *hashRequests) init(n *Node) {
 	h.node = n
 	h.waiting = map[hashKey]func(compare.Answer){}
-	h.sent = firstAttemptNumber(time.Now())
+	h.sent = proxy.FirstAttemptNumber(time.Now())
 }
 
 // isHashReply reports whether a message of the type proxy_ok belongs to a comparison. The numbers
 // of a proxy's attempts begin with that of the node's run, which is never 0.
 func isHashReply(message jsonl.Object) bool {
 	number, ok := message.Int("number")
-	return ok && number>>runShift == 0
+	return ok && number>>proxy.RunShift == 0
 }
 
 // Lead implements compare.Cluster.
@@ -86,8 +87,8 @@ func (h *hashRequests) Ask(
 	h.waiting[key] = done
 	h.mu.Unlock()
 	context.AfterFunc(ctx, func() { h.take(key) })
-	attempt := proxyMessage{
-		Type: typeProxy, Number: key.number, Client: h.node.cfg.ID,
+	attempt := proxy.Message{
+		Type: proxy.Type, Number: key.number, Client: h.node.cfg.ID,
 		Body: json.RawMessage(`{"type":"read","msg_id":0}`), // as release 11 sends it
 	}
 	if !h.node.sendJSON(id, hashRequest{attempt, r}) {
@@ -128,7 +129,7 @@ func (n *Node) serveHash(from string, message jsonl.Object) error {
 	}
 	n.comparer.YieldTo(r.Hash)
 	n.hash(r.Hash, func(a compare.Answer) {
-		n.sendJSON(from, hashReply{proxyReply{Type: typeProxyOK, Number: r.Number}, &a})
+		n.sendJSON(from, hashReply{proxy.Reply{Type: proxy.TypeOK, Number: r.Number}, &a})
 	})
 	return nil
 }

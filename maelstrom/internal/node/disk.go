@@ -4,6 +4,7 @@ import (
 	official "github.com/jepsen-io/maelstrom/demo/go"
 
 	"maelraft/maelstrom/internal/backend"
+	"maelraft/maelstrom/internal/node/request"
 	"maelraft/raft/driver"
 )
 
@@ -26,12 +27,13 @@ func (n *Node) disk() *backend.Disk {
 
 // waitsForHungDisk reports whether a request would wait for a disk that hangs. Such a request is
 // refused before the driver has it, so the client knows at once that it can go to another node.
-func (n *Node) waitsForHungDisk(r *request) bool {
+func (n *Node) waitsForHungDisk(r *request.Request) bool {
 	if n.replica.Trouble().Kind != driver.StorageHung {
 		return false
 	}
-	return r.kind != 0 || r.typ == backend.TypeBarrier || r.typ == backend.TypeTransfer ||
+	return r.Kind != 0 || r.Type == backend.TypeBarrier || r.Type == backend.TypeTransfer ||
 		n.isMembershipChange(r)
 }
 
-var diskHangs = rejected(official.TemporarilyUnavailable, "not executed: this node's disk hangs")
+var diskHangs = request.Rejected(official.TemporarilyUnavailable,
+	"not executed: this node's disk hangs")

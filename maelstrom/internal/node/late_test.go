@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"maelraft/maelstrom/internal/node/compare"
+	"maelraft/maelstrom/internal/node/proxy"
 	"maelraft/raft"
 	"maelraft/raft/session"
 )
@@ -67,7 +68,7 @@ func TestMemberSettlesALateRetry(t *testing.T) {
 		n := newTestNode(t, "n1", counterService(&counter{}), func(c *Config) {
 			c.Settings.Members = []raft.NodeID{"n1"}
 			c.Send = func(_ string, body []byte) bool {
-				if bytes.Contains(body, []byte(typeProxyOK)) {
+				if bytes.Contains(body, []byte(proxy.TypeOK)) {
 					replies <- string(body)
 				}
 				return true

@@ -112,7 +112,7 @@ func (n *Node) Collect(metrics chan<- prometheus.Metric) {
 	for _, verdict := range []backend.Verdict{backend.Same, backend.Differs, backend.Unknown} {
 		gauge(comparedDesc, float64(len(s.Comparison.With(verdict))), string(verdict))
 	}
-	gauge(proxiedDesc, float64(n.proxy.inFlight()))
+	gauge(proxiedDesc, float64(n.proxy.InFlight()))
 
 	var dropped uint64
 	for _, count := range s.Dropped {

@@ -16,6 +16,7 @@ import (
 	"maelraft/internal/base/jsonl"
 	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/backend/drops"
+	"maelraft/maelstrom/internal/node/proxy"
 	"maelraft/maelstrom/service"
 	"maelraft/raft"
 	"maelraft/raft/driver"
@@ -140,7 +141,7 @@ func TestRejectedRequestsAreCounted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newCounterNode(t, "n3", lose)
 		n.Start()
-		const depth = maxForwardedDepth // and one more for the body
+		const depth = proxy.MaxForwardedDepth // and one more for the body
 		tooDeep := strings.Repeat("[", depth) + strings.Repeat("]", depth)
 		want := map[int]uint64{11: 0, 12: 0}
 		for _, c := range []struct {
@@ -176,26 +177,5 @@ func TestPreVoteGoesToNonMembers(t *testing.T) {
 	got := n.withPreVotesForNonMembers([]raft.Message{preVote})
 	if !slices.Equal(got, []raft.Message{preVote, extra}) {
 		t.Errorf("got %+v", got)
-	}
-}
-
-func TestEachAttemptIsDeliveredOnce(t *testing.T) {
-	var p peer
-	const window = uint64(len(p.served))
-	delivered := map[uint64]bool{}
-	for i := range 10 * window {
-		number := i + 1
-		if i%3 == 0 {
-			number += 100 // it overtakes others
-		}
-		if p.isFirstDelivery(number) == delivered[number] {
-			t.Fatalf("attempt %d, delivered before: %v", number, delivered[number])
-		}
-		delivered[number] = true
-	}
-	for number := range delivered {
-		if p.isFirstDelivery(number) {
-			t.Fatalf("attempt %d was delivered twice", number)
-		}
 	}
 }

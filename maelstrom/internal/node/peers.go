@@ -6,13 +6,14 @@ import (
 	"maelraft/internal/base/jsonl"
 	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/backend/drops"
+	"maelraft/maelstrom/internal/node/proxy"
 	"maelraft/raft"
 	"maelraft/raft/core"
 	"maelraft/raft/wire"
 )
 
 // PeerTypes returns the types of the messages that Receive takes.
-func PeerTypes() []string { return append(wire.Types(), typeProxy, typeProxyOK) }
+func PeerTypes() []string { return append(wire.Types(), proxy.Type, proxy.TypeOK) }
 
 // Receive implements backend.Backend.
 func (n *Node) Receive(from string, body jsonl.Object) {
@@ -26,14 +27,14 @@ func (n *Node) Receive(from string, body jsonl.Object) {
 	}
 	var err error
 	switch typ := body.Type(); {
-	case typ == typeProxy && body.Get(hashField) != nil:
+	case typ == proxy.Type && body.Get(hashField) != nil:
 		err = n.serveHash(sender, body)
-	case typ == typeProxy:
-		err = n.proxied.serveProxied(sender, body)
-	case typ == typeProxyOK && isHashReply(body):
+	case typ == proxy.Type:
+		err = n.proxied.Receive(sender, body)
+	case typ == proxy.TypeOK && isHashReply(body):
 		err = n.hashRequests.receive(sender, body)
-	case typ == typeProxyOK:
-		err = n.proxy.receive(sender, body)
+	case typ == proxy.TypeOK:
+		err = n.proxy.Receive(sender, body)
 	default:
 		var m raft.Message
 		if m, err = wire.ParseBody(body.Text()); err == nil {
@@ -48,7 +49,7 @@ func (n *Node) Receive(from string, body jsonl.Object) {
 // Step hands a decoded message to Raft. from is an ID that Sender or CheckIDs has accepted.
 func (n *Node) Step(from string, m raft.Message) {
 	if _, fromLeader := m.Body.(core.AppendRequest); fromLeader {
-		n.proxy.preferLeader(from)
+		n.proxy.PreferLeader(from)
 	}
 	m.From, m.To = raft.NodeID(from), n.cfg.Settings.ID
 	n.replica.Receive(m)

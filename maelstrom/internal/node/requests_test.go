@@ -12,6 +12,7 @@ import (
 
 	"maelraft/internal/base/jsonl"
 	"maelraft/maelstrom/internal/backend"
+	"maelraft/maelstrom/internal/node/proxy"
 	"maelraft/maelstrom/service"
 	"maelraft/raft"
 )
@@ -83,7 +84,7 @@ func TestExpiredRequestsFetchNothing(t *testing.T) {
 		var n *Node
 		fetching := map[string]bool{}
 		n = newCounterNode(t, "n3", func(to string, body []byte) bool {
-			var m proxyMessage
+			var m proxy.Message
 			if _ = json.Unmarshal(body, &m); m.Small {
 				go receive(n, to, `{"type":"proxy_ok","number":%d,"life":1,"applied":1,"large":1}`, m.Number)
 			} else {
@@ -93,14 +94,14 @@ func TestExpiredRequestsFetchNothing(t *testing.T) {
 		})
 		n.Start()
 		body, _ := jsonl.ParseObject([]byte(`{"type":"get"}`))
-		for i := range 2 * maxFetches { // the later a request comes, the sooner it expires
+		for i := range 2 * proxy.MaxFetches { // the later a request comes, the sooner it expires
 			timeout := time.Minute - time.Duration(i)*time.Second
 			r := backend.Request{Client: "c1", ID: int64(i), Body: body, Timeout: timeout}
 			n.Submit(r, func(backend.Reply) {})
 			synctest.Wait()
 		}
 		time.Sleep(2 * time.Minute)
-		if n.proxy.inFlight() > 0 || len(fetching) != maxFetches {
+		if n.proxy.InFlight() > 0 || len(fetching) != proxy.MaxFetches {
 			t.Errorf("the proxy has fetched %v", fetching)
 		}
 	})
@@ -153,7 +154,7 @@ func TestRepliesThatAProxyRelays(t *testing.T) {
 			var n *Node
 			attempts := 0
 			n = newCounterNode(t, "n3", func(to string, body []byte) bool {
-				var m proxyMessage
+				var m proxy.Message
 				if _ = json.Unmarshal(body, &m); to != "n1" {
 					return false
 				}
@@ -186,7 +187,7 @@ func TestRejectionWaitsForTheOtherAttempt(t *testing.T) {
 			var n *Node
 			var first uint64
 			n = newCounterNode(t, "n3", func(to string, body []byte) bool {
-				var m proxyMessage
+				var m proxy.Message
 				if _ = json.Unmarshal(body, &m); to != "n1" {
 					return false
 				}
@@ -219,7 +220,7 @@ func TestProxyWithoutALink(t *testing.T) {
 		var n *Node
 		var asked []string
 		n = newCounterNode(t, "n3", func(to string, body []byte) bool {
-			var m proxyMessage
+			var m proxy.Message
 			if _ = json.Unmarshal(body, &m); m.Run == 0 && to == "n2" {
 				go receive(n, to, `{"type":"proxy_ok","number":%d,"life":1,"applied":1}`, m.Number)
 				return true
@@ -234,31 +235,6 @@ func TestProxyWithoutALink(t *testing.T) {
 	})
 }
 
-// A request may reach the proxy just before or after the node has closed it.
-func TestClosedProxyAnswersOnce(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		p := newProxy(loneNode{}, nil)
-		body, _ := jsonl.ParseObject([]byte(`{"type":"add"}`))
-		outcomes := make(chan outcome, 10)
-		forward := func() {
-			r := &request{Request: backend.Request{Body: body, Timeout: time.Second}}
-			r.deadline = time.Now().Add(r.Timeout)
-			p.forward(r, func(o outcome) { outcomes <- o })
-		}
-		forward()
-		synctest.Wait()
-		for r := range p.requests {
-			p.close()
-			r.timer.Reset(0) // as if it had fired, and had waited for the mutex
-		}
-		forward()
-		atOnce := len(outcomes)
-		if time.Sleep(time.Minute); atOnce != 2 || len(outcomes) != 2 {
-			t.Errorf("%d replies at once, and %d in all", atOnce, len(outcomes))
-		}
-	})
-}
-
 // A proxy of release 11 may take an error without the field for a final one.
 func TestMemberSaysThatAnErrorIsNotFinal(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -266,7 +242,7 @@ func TestMemberSaysThatAnErrorIsNotFinal(t *testing.T) {
 		n := newTestNode(t, "n1", counterService(&counter{}), func(c *Config) {
 			c.Settings.Members = []raft.NodeID{"n1"}
 			c.Send = func(_ string, body []byte) bool {
-				if bytes.Contains(body, []byte(typeProxyOK)) {
+				if bytes.Contains(body, []byte(proxy.TypeOK)) {
 					replies <- string(body)
 				}
 				return true
@@ -282,10 +258,3 @@ func TestMemberSaysThatAnErrorIsNotFinal(t *testing.T) {
 		}
 	})
 }
-
-// loneNode has no peer to forward to.
-type loneNode struct{ proxyNode }
-
-func (loneNode) Status() raft.Status              { return raft.Status{} }
-func (loneNode) Nodes(*raft.Status) []raft.NodeID { return nil }
-func (loneNode) IsPeer(string) bool               { return false }

@@ -15,7 +15,7 @@ import (
 	"maelraft/internal/short"
 	"maelraft/maelstrom"
 	"maelraft/maelstrom/internal/node/backup"
-	"maelraft/maelstrom/transport"
+	"maelraft/maelstrom/internal/operator/certs"
 )
 
 // runQueueProgram runs a command of queueProgram, and returns its stdout. The error has its stderr.
@@ -134,7 +134,7 @@ func TestBackupUnderTLS(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, "n1", "down")
 	s.peers, s.tls = s.peers[:1], s.path("certs")
-	s.must(transport.Certificates{Dir: s.tls, Nodes: []string{"n1=127.0.0.1"}}.Make(io.Discard))
+	s.must(certs.Certificates{Dir: s.tls, Nodes: []string{"n1=127.0.0.1"}}.Make(io.Discard))
 	s.start("n1")
 	s.want("n1", `{"type":"write","key":1,"value":2}`, "write_ok")
 	s.mustFail(s.command("backup", s.addresses["n1"], s.path("saved")), "requires a certificate")

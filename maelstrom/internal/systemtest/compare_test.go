@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"maelraft/internal/base/cli"
-	"maelraft/maelstrom"
+	"maelraft/maelstrom/internal/operator"
 	"maelraft/maelstrom/service"
 	"maelraft/maelstrom/transport"
 )
@@ -40,7 +40,7 @@ func exitCodeOfCompare(t *testing.T, firstItems ...string) int {
 		_ = node.Close()
 	}
 	exit := &cli.ExitError{}
-	err := maelstrom.StatusCommand{Addresses: s.peers[:1], Compare: true}.Run()
+	err := operator.StatusCommand{Addresses: s.peers[:1], Compare: true}.Run()
 	if err != nil && !errors.As(err, &exit) {
 		t.Fatal(err)
 	}

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"maelraft/internal/short"
-	"maelraft/maelstrom/transport"
+	"maelraft/maelstrom/internal/server"
 	"maelraft/raft"
 	"maelraft/raft/wal"
 )
@@ -55,7 +55,7 @@ func TestDamagedDirectory(t *testing.T) {
 		s.want("n2", fmt.Sprintf(`{"type":"write","key":%d,"value":1}`, key), "write_ok")
 	}
 	s.stop("n2", "n1")
-	for _, o := range []transport.Options{s.options("n1"), joining} {
+	for _, o := range []server.Options{s.options("n1"), joining} {
 		want, err := s.state(o.ID)
 		if strings.Count(want, "\n") != 10 {
 			t.Fatalf("%s has %s%v", o.ID, want, err)
@@ -75,7 +75,7 @@ func TestDamagedDirectory(t *testing.T) {
 }
 
 // judgeStart starts a node with a damaged file, and returns what is wrong with the result, or "".
-func (s *site) judgeStart(o transport.Options, name string, d damage, state string) string {
+func (s *site) judgeStart(o server.Options, name string, d damage, state string) string {
 	isLog := strings.HasPrefix(name, "log-")
 	if isLog && d.contents == nil {
 		name = "log-*" // no other file has its number

@@ -39,9 +39,9 @@
 //	rules              a log always gives the same state  node/builtin, with raft/session
 //	snapshot           catching up by a snapshot          node/replica.go
 //	catchup            what nodes say meanwhile           node/transfers.go, node/metrics.go
-//	proxy              a non-member forwards requests     node/proxy.go
-//	proxy_estimates    its stale estimates are corrected  node/proxy.go
-//	proxied            a member serves those              node/proxied.go
+//	proxy              a non-member forwards requests     node/proxy
+//	proxy_estimates    its stale estimates are corrected  node/proxy
+//	proxied            a member serves those              node/proxy
 //	membership         requests that change the members   node/admin.go, node/changes.go
 //	incarnations       names that are used again          node/incarnations.go, node/members.go
 //	transfer           leadership transfer                node/admin.go
@@ -52,9 +52,9 @@
 //	overlay_timeout    replies before a client times out  node/overlay/timeout.go
 //	garbage_clients    invalid lines and requests         stdio/gate.go
 //	garbage_peers      invalid and false peer messages    node/peers.go, node/overlay/relay.go
-//	fuzz               arbitrary lines and proxy replies  stdio/gate.go, node/proxy.go
+//	fuzz               arbitrary lines and proxy replies  stdio/gate.go, node/proxy
 //	large_requests     limits of size                     node/codec.go, stdio/packed.go
-//	large_replies      fairness on a slow stdout          stdio/output.go, node/proxied.go
+//	large_replies      fairness on a slow stdout          stdio/output.go, node/proxy
 //	official_client    use of Maelstrom's Go client       stdio/node.go, stdio/clientlog.go
 //	member_command     the command member                 operator/admin
 //	compare            status --compare                   node/comparison.go, node/compare
@@ -63,12 +63,12 @@
 // These files mainly test package maelstrom itself, and the packages beside it:
 //
 //	serve              RunServer                          server.go
-//	serve_unix         signals and flags of serve         cmd_serve.go
-//	backup             backup, restore, and then serve    cmd_backup.go, cmd_restore.go
-//	ownership          a wrong or locked directory        ownership.go, lock.go
-//	refused_start      a refused start changes no file    cmd_inspect.go, transport
-//	damaged_log        commands on a damaged log          cmd_stopped.go, with raft/wal
-//	damaged_directory  damage to any file; lost writes    transport, with raft/wal
+//	serve_unix         signals and flags of serve         serve.go
+//	backup             backup, restore, and then serve    operator/backup.go, restore.go
+//	ownership          a wrong or locked directory        storage
+//	refused_start      a refused start changes no file    operator, server
+//	damaged_log        commands on a damaged log          operator/stopped.go, with raft/wal
+//	damaged_directory  damage to any file; lost writes    server, with raft/wal
 //	process            exit codes, and real pipes         node.go, options.go
 //	logs               the log on stderr                  logs
 //	longrun            memory and catching up under load  the whole node

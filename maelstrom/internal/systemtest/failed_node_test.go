@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"maelraft/maelstrom/internal/operator/health"
 	"maelraft/maelstrom/transport"
 	"maelraft/scripts/rig"
 )
@@ -20,7 +21,7 @@ func (s *site) wantRemedy(remedy string) {
 	})
 	defer node.Close()
 	var table strings.Builder
-	_, err := transport.WriteHealth(s.t.Context(), &table, io.Discard, []*transport.Remote{node}, true)
+	_, err := health.Write(s.t.Context(), &table, io.Discard, []*transport.Remote{node}, true)
 	s.must(err)
 	texts := []string{table.String()}
 	for _, path := range []string{"/livez", "/readyz"} {

@@ -12,6 +12,7 @@ import (
 
 	"maelraft/maelstrom"
 	"maelraft/maelstrom/internal/node/builtin"
+	"maelraft/maelstrom/internal/operator"
 	"maelraft/raft"
 	"maelraft/raft/wal"
 )
@@ -37,7 +38,7 @@ func initIn(dir string) error {
 // inspect returns the output of the command inspect for a directory of the site.
 func (s *site) inspect(dir string) (string, error) {
 	var out strings.Builder
-	err := maelstrom.Inspection{Dir: s.path(dir)}.Write(&out)
+	err := operator.Inspection{Dir: s.path(dir)}.Write(&out)
 	return out.String(), err
 }
 
@@ -126,7 +127,7 @@ func (s *site) remove(id string, names ...string) {
 func (s *site) wantNamed(dir, file string) {
 	s.t.Helper()
 	s.wantInspectError(dir, file)
-	s.mustFail(maelstrom.Inspection{Dir: s.path(dir), State: true}.Run(), file)
+	s.mustFail(operator.Inspection{Dir: s.path(dir), State: true}.Run(), file)
 	s.mustFail(s.command("backup", "--offline", s.path(dir), s.path("saved")), file)
 }
 

@@ -14,6 +14,8 @@ import (
 
 	"maelraft/internal/base/cli"
 	"maelraft/maelstrom"
+	"maelraft/maelstrom/internal/operator"
+	"maelraft/maelstrom/internal/server"
 	"maelraft/maelstrom/service"
 	"maelraft/maelstrom/transport"
 	"maelraft/scripts/rig"
@@ -33,10 +35,10 @@ type site struct {
 	exitError string     // a part of the error with which nodes must end, or "" for none
 }
 
-type serverFunc func(ctx context.Context, t transport.Options, out io.Writer, o Options) error
+type serverFunc func(ctx context.Context, t server.Options, out io.Writer, o Options) error
 
 func serverOf[C, R any](s service.Service[C, R]) serverFunc {
-	return func(ctx context.Context, t transport.Options, out io.Writer, o Options) error {
+	return func(ctx context.Context, t server.Options, out io.Writer, o Options) error {
 		return maelstrom.RunServer(ctx, s, t, out, o)
 	}
 }
@@ -62,9 +64,9 @@ func (s *site) path(name string) string { return filepath.Join(s.dir, name) }
 // command runs a command line of maelraft in this process.
 func (s *site) command(args ...string) error {
 	var commands struct {
-		Backup  maelstrom.BackupCommand  `cmd:""`
-		Restore maelstrom.RestoreCommand `cmd:""`
-		Serve   maelstrom.ServeCommand   `cmd:""`
+		Backup  operator.BackupCommand  `cmd:""`
+		Restore operator.RestoreCommand `cmd:""`
+		Serve   maelstrom.ServeCommand  `cmd:""`
 	}
 	command, err := cli.NewParser("maelraft", &commands).Parse(args)
 	if err != nil {
@@ -96,8 +98,8 @@ func (s *site) mustFail(err error, want string) {
 	}
 }
 
-func (s *site) options(id string) transport.Options {
-	return transport.Options{
+func (s *site) options(id string) server.Options {
+	return server.Options{
 		ID: id, Peers: s.peers, DataDir: s.dir, TLS: s.tls, ClusterName: defaultClusterName,
 		ClientTimeout: 20_000,
 	}
@@ -109,7 +111,7 @@ func (s *site) start(nodes ...string) {
 	}
 }
 
-func (s *site) serve(o transport.Options) {
+func (s *site) serve(o server.Options) {
 	ctx, cancel := context.WithCancel(s.t.Context())
 	var running sync.WaitGroup
 	run, node := s.run, s.starts.seeded(s.t, s.node) // the test may change them for the next node
@@ -127,7 +129,7 @@ func (s *site) serve(o transport.Options) {
 }
 
 // join starts a node that joins through n1, and returns its options once it is the second voter.
-func (s *site) join(id string) transport.Options {
+func (s *site) join(id string) server.Options {
 	o := s.options(id)
 	o.Peers, o.Listen, o.Join = nil, s.addresses[id], []string{s.addresses["n1"]}
 	s.serve(o)
@@ -196,7 +198,7 @@ func (cancel cancelOnWrite) Write(p []byte) (int, error) {
 }
 
 // tryStart serves a node until it takes requests, or has refused to start.
-func (s *site) tryStart(o transport.Options) error {
+func (s *site) tryStart(o server.Options) error {
 	node := s.starts.seeded(s.t, s.node)
 	node.MinElectionTimeout, node.ElectionTimeout, node.SnapshotEntries = 0, 10, 0
 	ctx, cancel := context.WithTimeout(s.t.Context(), longWait)

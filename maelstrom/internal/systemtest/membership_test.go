@@ -10,8 +10,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"maelraft/maelstrom"
 	"maelraft/maelstrom/internal/backend"
+	"maelraft/maelstrom/internal/storage"
 	"maelraft/raft"
 )
 
@@ -158,7 +158,7 @@ func TestNewMachine(t *testing.T) {
 			c.stop(id) // no transfer, which would log the voters
 			start(id, four)
 			c.serves(id)
-			if names := maelstrom.Founders(filepath.Join(dir, id)); len(names) != 3 {
+			if names := storage.Founders(filepath.Join(dir, id)); len(names) != 3 {
 				t.Errorf("the directory of %s says that the cluster began with %v", id, names)
 			}
 			if voters := c.status(id).Members.Voters; len(voters) != 3 {

@@ -10,12 +10,13 @@ import (
 	"testing"
 
 	"maelraft/internal/base/datadir"
+	"maelraft/maelstrom/internal/server"
 	"maelraft/maelstrom/internal/server/mesh"
 	"maelraft/maelstrom/transport"
 )
 
 // wantRefusal checks that a start is refused with a text, and changes no file.
-func (s *site) wantRefusal(o transport.Options, want string) {
+func (s *site) wantRefusal(o server.Options, want string) {
 	s.t.Helper()
 	before := s.filesOf(o.NodeDir())
 	s.mustFail(s.tryStart(o), want)

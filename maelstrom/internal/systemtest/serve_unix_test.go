@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"maelraft/maelstrom/transport"
+	"maelraft/maelstrom/internal/operator/certs"
 )
 
 // serveProcess is the command serve of queueProgram.
@@ -27,7 +27,7 @@ type serveProcess struct {
 func startServe(t *testing.T, args string) *serveProcess {
 	s := newSite(t, "n1")
 	cmd := queueProgram("serve")
-	certs := transport.Certificates{Dir: s.path("certs"), Nodes: []string{"n1=127.0.0.1"}}
+	certs := certs.Certificates{Dir: s.path("certs"), Nodes: []string{"n1=127.0.0.1"}}
 	s.must(certs.Make(io.Discard))
 	_, port, _ := net.SplitHostPort(s.addresses["n1"])
 	args = strings.NewReplacer("PROGRAM", cmd.Path, "PORT", port).Replace(args)

@@ -1,5 +1,5 @@
 # Cases for "promtool test rules", in virtual time. Each lists all alerts that fire at some moment.
-# TestAlerts in maelstrom/transport has the outages, with the metrics of real nodes.
+# TestAlerts in maelstrom/internal/server has the outages, with the metrics of real nodes.
 rule_files: [../../prometheus-rules.yml]
 evaluation_interval: 30s
 tests:

@@ -35,7 +35,9 @@ var judges = map[string][]string{
 	"raft/session":      {"raft/session"},
 	"maelstrom/minimal": {"maelstrom/minimal"},
 
-	"maelstrom/internal/node": {"maelstrom/internal/node"},
+	ownNode:              {ownNode},
+	ownNode + "/proxy":   {ownNode + "/proxy", ownNode},
+	ownNode + "/request": {ownNode + "/proxy", ownNode},
 
 	"internal/durable":  {"internal/durable", "raft/wal"},
 	"internal/flock":    {"raft/wal"},
@@ -50,13 +52,15 @@ var judges = map[string][]string{
 	judge: {judge},
 }
 
+const ownNode = "maelstrom/internal/node"
+
 const judge = "internal/bench/judge"
 
 const checkers, workloads = "internal/bench/checker/", "internal/bench/workload/"
 
 // mutatedFiles limits the mutants of a package to some of its files.
 var mutatedFiles = map[string][]string{
-	"maelstrom/internal/node": {"executor.go", "proxied.go", "proxy.go", "requests.go"},
+	ownNode: {"executor.go", "requests.go"},
 }
 
 // noTest matches the name of no test.

@@ -1,7 +1,7 @@
-// Package health judges a running cluster for the command status. It does no I/O of its own.
+// Package health judges a running cluster for the command status.
 //
 // survey.go finds the members from some addresses, report.go and state.go judge them, and table.go
-// prints the result.
+// prints the result. Only remote.go and compare.go send requests.
 package health
 
 import (

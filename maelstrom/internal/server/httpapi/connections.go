@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"maelraft/internal/base/sockets"
+	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/server/limits"
 )
 
@@ -28,16 +29,16 @@ func ConnectionLimit(files, nodes int) (int, error) {
 	if files < reserved+minConnections {
 		return 0, fmt.Errorf("this process may open %d files, and a node of a cluster of %d needs "+
 			"at least %d: run ulimit -n %d first",
-			files, nodes, reserved+minConnections, reserved+MaxConnections)
+			files, nodes, reserved+minConnections, reserved+backend.MaxConnections)
 	}
-	return min(files-reserved, MaxConnections), nil
+	return min(files-reserved, backend.MaxConnections), nil
 }
 
 // MonitoringLimit returns how many connections --metrics-addr may have. Unless the process has
 // files to spare, they come out of reservedFiles.
 func MonitoringLimit() int {
 	const generous = 256
-	if sockets.MaxOpenFiles() < 2*MaxConnections {
+	if sockets.MaxOpenFiles() < 2*backend.MaxConnections {
 		return minConnections
 	}
 	return generous
@@ -146,7 +147,3 @@ func (c *connections) remove(conn net.Conn) {
 		delete(c.elements, conn)
 	}
 }
-
-// MaxConnections limits the connections of clients, if the process may open so many files. An
-// idle one costs 25 KB of memory, or 60 KB with TLS.
-const MaxConnections = 6000

@@ -100,7 +100,7 @@ func TestOnlyAdmittedRequestsAreParsed(t *testing.T) {
 			}
 		}
 		broken := "{" + strings.Repeat("x", bounded.Small)
-		want(broken, errNotObject)
+		want(broken, backend.ErrNotObject)
 		want("{"+strings.Repeat(`"":0,`, bounded.Small)+`"":0}`, jsonl.ErrTooManyFields)
 		if !e.Budget.TryAcquire(WorkLimit) {
 			t.Error("a rejected request is still charged")
@@ -150,7 +150,7 @@ func FuzzParseRequest(f *testing.F) {
 		if id := peekID(text); id != nil && (!json.Valid(id) || bytes.ContainsAny(id, "\r\n")) {
 			t.Errorf("%q has the msg_id %q", text, id)
 		}
-		body, err := ParseRequest(text)
+		body, err := backend.ParseRequest(text)
 		if line := body.Text(); err == nil &&
 			(!json.Valid(line) || line[0] != '{' || bytes.ContainsAny(line, "\r\n")) {
 			t.Errorf("%q has become %q", text, line)

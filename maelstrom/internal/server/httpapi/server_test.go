@@ -24,7 +24,7 @@ import (
 func newTestServer(t *testing.T) (*Server, *manualNode) {
 	e, node := newTestEndpoint(time.Minute)
 	s := NewServer(t.Context(), Config{
-		Endpoint: e, MaxConnections: MaxConnections,
+		Endpoint: e, MaxConnections: backend.MaxConnections,
 		Refusals: sockets.NewRefusalLog(slog.New(slog.DiscardHandler)),
 	})
 	t.Cleanup(s.Close)
@@ -216,7 +216,7 @@ func TestTooManyConnections(t *testing.T) {
 // Clients get the files that the node does not need itself.
 func TestFewFiles(t *testing.T) {
 	for _, c := range []struct{ files, nodes, want int }{
-		{1 << 20, 3, MaxConnections}, {1024, 3, 936}, {256, 3, 168}, {256, 20, 32}, {103, 3, 0}, {256, 23, 0}, {0, 1, 0},
+		{1 << 20, 3, backend.MaxConnections}, {1024, 3, 936}, {256, 3, 168}, {256, 20, 32}, {103, 3, 0}, {256, 23, 0}, {0, 1, 0},
 	} {
 		if got, err := ConnectionLimit(c.files, c.nodes); got != c.want || (got == 0) != (err != nil) {
 			t.Errorf("%d files, %d nodes: %d connections, not %d; %v", c.files, c.nodes, got, c.want, err)

@@ -44,7 +44,7 @@ const (
 	protocolName = "maelstrom"
 
 	// MaxQueue is how many bytes may wait for one peer.
-	MaxQueue = 2 * MaxLine
+	MaxQueue = 2 * backend.MaxLine
 
 	// After a partition heals, the kernel may take many seconds to retry an old connection. So each
 	// end closes one that is silent for MaxSilence, and the sender dials until it has a new one.
@@ -236,6 +236,3 @@ func (m *Mesh) Broadcast(line []byte) {
 		l.out.pass(line)
 	}
 }
-
-// MaxLine is the length in bytes of the longest line on a link or a stream.
-const MaxLine = 16 << 20

@@ -124,7 +124,7 @@ func (l *link) hasReceiver() bool {
 
 // receive delivers messages and echoes pings until the connection breaks.
 func (l *link) receive(r *receiver, conn net.Conn, in io.Reader) {
-	for lines := jsonl.NewReader(in, MaxLine); ; {
+	for lines := jsonl.NewReader(in, backend.MaxLine); ; {
 		line, err := lines.Next()
 		switch {
 		case jsonl.IsTooLong(err):

@@ -6,31 +6,23 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+
+	"maelraft/maelstrom/internal/backend"
 )
 
-// LinkStatus is the state of the link with one peer.
-type LinkStatus struct {
-	Sends    bool    `json:"sends"`    // there is a connection to the peer, and no fault cuts it
-	Receives bool    `json:"receives"` // the same for the connection from the peer
-	Trip     float64 `json:"round_trip_ms,omitempty"`
-	Dropped  int64   `json:"dropped,omitempty"` // messages, for lack of a connection or of capacity
-	Error    string  `json:"error,omitempty"`
-	Process  string  `json:"process,omitempty"` // of the peer that is connected; see Mesh.Process
-}
-
 // Status returns the state of the links, by peer.
-func (m *Mesh) Status() map[string]LinkStatus {
-	all := map[string]LinkStatus{}
+func (m *Mesh) Status() map[string]backend.LinkStatus {
+	all := map[string]backend.LinkStatus{}
 	for peer, l := range m.allLinks() {
 		all[peer] = l.status()
 	}
 	return all
 }
 
-func (l *link) status() LinkStatus {
+func (l *link) status() backend.LinkStatus {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	s := LinkStatus{
+	s := backend.LinkStatus{
 		Sends:    l.sender != nil && l.out.fault().Loss < 1,
 		Receives: l.receiver != nil && l.in.fault().Loss < 1,
 		Dropped:  l.dropped.Load(),
@@ -59,12 +51,9 @@ func (m *Mesh) HasHadPeers() bool {
 // Process returns a random text that tells this process from others that use the node's name.
 func (m *Mesh) Process() string { return m.process }
 
-// MessagesMetric is the name of the metric that counts the messages to peers.
-const MessagesMetric = "maelraft_messages_sent_total"
-
 func newMessageCounter() *prometheus.CounterVec {
 	return prometheus.NewCounterVec(prometheus.CounterOpts{
-		Name: MessagesMetric, Help: "Messages sent to other nodes, by type.",
+		Name: backend.MessagesMetric, Help: "Messages sent to other nodes, by type.",
 	}, []string{"type"})
 }
 
