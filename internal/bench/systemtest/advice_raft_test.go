@@ -6,7 +6,7 @@ import (
 	"maelraft/internal/bench/options"
 )
 
-// TestScenariosExposeBugs has more bugs, and internal/diagnosis tests the advice on each.
+// TestScenariosExposeBugs has more bugs, and package diagnosis tests the advice on each.
 func TestAdviceOnRaft(t *testing.T) {
 	scenario := func(name string) Flags {
 		return Flags{Raft: true, Scenario: name, NodeCount: options.ScenarioNodes, TimeLimit: 30}

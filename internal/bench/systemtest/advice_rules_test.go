@@ -14,7 +14,7 @@ import (
 // evidenceRules only add evidence, so they have no advice to follow.
 var evidenceRules = []string{"duringFlood", "lastGossip"}
 
-// workloadRules returns the names of the functions in that list of internal/diagnosis.
+// workloadRules returns the names of the functions in that list of package diagnosis.
 func workloadRules(t *testing.T) (names []string) {
 	path := filepath.Join("..", "diagnosis", "rules.go")
 	file, err := parser.ParseFile(token.NewFileSet(), path, nil, parser.SkipObjectResolution)

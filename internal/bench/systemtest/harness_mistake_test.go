@@ -32,7 +32,7 @@ type mistake struct {
 	// advice matches that of the first finding. No finding may have other advice, so "" means that
 	// the evidence does not decide.
 	advice string
-	// rule names the function in workloadRules of internal/diagnosis that gives the advice.
+	// rule names the function in workloadRules of package diagnosis that gives the advice.
 	rule string
 	// evidence matches the text and the evidence of the first finding.
 	evidence string

@@ -32,7 +32,7 @@ func spreading(links func(*setNode) []string, delay time.Duration) func(*sketch)
 	})
 }
 
-// The test follows the advice. internal/diagnosis tests the limits of the rule.
+// The test follows the advice. package diagnosis tests the limits of the rule.
 func TestAdviceOnLatencyTargets(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {

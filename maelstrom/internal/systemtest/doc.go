@@ -1,6 +1,5 @@
 // Package systemtest tests whole nodes and clusters, as a client, a peer or an operator sees them.
-// It has only tests, and they use no private name of another package. This package is for
-// maelraft's own use.
+// It has only tests, and they use no private name of another package.
 //
 // # The harness
 //

@@ -1,4 +1,4 @@
-// Tests what a report opens on: on a laptop, a phone and a projector. In the package report,
+// Tests what a report opens on: on a laptop, a phone and a projector. In the package page,
 // findings_test.go describes the invalid runs, and player_projector_test.go the crowded ones.
 // lessons.test.js measures each lesson in the same way.
 

@@ -1,4 +1,4 @@
-// Tests the player in headless Chromium. TestPlayerPages in the package report writes the pages;
+// Tests the player in headless Chromium. TestPlayerPages in the package page writes the pages;
 // player_test.go there describes the runs. Run these tests with make player-test.
 
 import assert from 'node:assert/strict';

@@ -1,4 +1,4 @@
-// Tests how the player draws snapshots. player_snapshots_test.go in the package report describes
+// Tests how the player draws snapshots. player_snapshots_test.go in the package page describes
 // the run. Run these tests with make player-test.
 
 import assert from 'node:assert/strict';
