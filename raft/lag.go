@@ -12,7 +12,7 @@ const lagSamples = 8
 
 type lag struct {
 	*base
-	replyTimeout func() time.Duration
+	pacing interface{ replyTimeout() time.Duration }
 
 	newUntil time.Duration // see isNewLeader
 	sampleAt time.Duration // when the next sample is due
@@ -22,7 +22,7 @@ type lag struct {
 
 // reset starts over in a new role. A new leader requires all that its log already has.
 func (l *lag) reset() {
-	l.newUntil = l.Now + l.replyTimeout()
+	l.newUntil = l.Now + l.pacing.replyTimeout()
 	l.sampleAt = l.Now + l.window()/lagSamples
 	l.samples = make([]Index, lagSamples)
 	l.required = l.Log.Last()
@@ -31,7 +31,7 @@ func (l *lag) reset() {
 // window returns how long a node may take to acknowledge an entry: the time for a reply, plus a
 // heartbeat, because not every node is asked to reply at once (pacing.go).
 func (l *lag) window() time.Duration {
-	return max(l.ElectionTimeout, l.replyTimeout()) + l.Heartbeat
+	return max(l.ElectionTimeout, l.pacing.replyTimeout()) + l.Heartbeat
 }
 
 // sampleLogEnd moves the window on when the next sample is due.

@@ -28,8 +28,8 @@ type Run struct {
 	Stalls []string
 	// Stopped reports that the user has interrupted the test.
 	Stopped bool
-	// Storage says where the nodes keep their data.
-	Storage Storage
+	// StorageUnknown reports that the nodes were given no directory that the bench recognizes.
+	StorageUnknown bool
 	// HasNodeArgs reports that the command ends with arguments for the nodes.
 	HasNodeArgs bool
 	// LacksDataFlag reports that the command is maelstrom test, which refuses --data-flag.
@@ -50,12 +50,12 @@ type Virtual struct {
 // run is what the rules look at.
 type run struct {
 	*history.History
-	result  *result.Result
-	failure error
-	stalls  []string
-	stopped bool
-	logDir  string
-	storage Storage
+	result         *result.Result
+	failure        error
+	stalls         []string
+	stopped        bool
+	logDir         string
+	storageUnknown bool
 	// hasNodeArgs reports that a flag at the end of the command would go to the nodes.
 	hasNodeArgs bool
 	virtual     *Virtual
@@ -87,7 +87,7 @@ type explanation struct {
 func Explain(r *result.Result, from Run) {
 	explain(&run{
 		History: from.History, result: r, failure: from.Failure, stalls: from.Stalls,
-		stopped: from.Stopped, logDir: from.LogDir, storage: from.Storage,
+		stopped: from.Stopped, logDir: from.LogDir, storageUnknown: from.StorageUnknown,
 		hasNodeArgs: from.HasNodeArgs, virtual: from.Virtual, lacksDataFlag: from.LacksDataFlag,
 		traffic: sync.OnceValue(func() *traffic {
 			t := from.traffic()

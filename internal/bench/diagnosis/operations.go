@@ -12,10 +12,10 @@ import (
 	"maelraft/internal/bench/checker/registers"
 	"maelraft/internal/bench/checker/sets"
 	"maelraft/internal/bench/cluster/process"
-	"maelraft/internal/bench/diagnosis/transcript"
 	"maelraft/internal/bench/history"
 	"maelraft/internal/bench/result"
 	"maelraft/internal/bench/result/subject"
+	"maelraft/internal/bench/result/transcript"
 	"maelraft/internal/bench/workload/txn"
 )
 

@@ -16,24 +16,13 @@ import (
 
 // This file explains acknowledged updates that killed nodes have forgotten.
 
-// Storage is what the bench knows about where the nodes keep their data.
-type Storage int
-
-const (
-	// InDirectories means that the nodes were given data directories.
-	InDirectories Storage = iota
-	// UnknownStorage means that the nodes were given none that the bench recognizes. They may choose
-	// their own.
-	UnknownStorage
-)
-
 const adviceStore = "The data does not survive a restart. Store it before you acknowledge it, " +
 	"and load it at the start."
 
 // restartAdvice returns the advice for data that a kill has destroyed. The remedy is for the
 // node's author, and cannot work unless the node has a place for its data.
 func (r *run) restartAdvice(remedy string) string {
-	if r.storage == InDirectories {
+	if !r.storageUnknown {
 		return remedy
 	}
 	if r.lacksDataFlag {
@@ -211,7 +200,7 @@ func (r *run) lostWithMajority(kills []history.Moment) explanation {
 		hit := r.KillAt(kill).Nodes
 		if 2*len(hit) > len(r.Nodes) && !r.traffic().usesServices() {
 			e := explanation{kill: &kill}
-			if r.storage == UnknownStorage && !r.outlives(kill, hit) {
+			if r.storageUnknown && !r.outlives(kill, hit) {
 				e.advice = r.restartAdvice(adviceStore)
 			}
 			return e

@@ -21,7 +21,7 @@ func runWithKill(nodes string) *run {
 	kill.Index = killIndex
 	h := &history.History{Notes: []history.Note{kill}}
 	h.Nodes = []string{"n0", "n1", "n2"}
-	r := &run{History: h, result: &result.Result{}, storage: UnknownStorage}
+	r := &run{History: h, result: &result.Result{}, storageUnknown: true}
 	r.traffic = func() *traffic { return openTraffic("", h) }
 	return r
 }

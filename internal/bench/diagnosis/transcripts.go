@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"maelraft/internal/bench/diagnosis/transcript"
+	"maelraft/internal/bench/result/transcript"
 )
 
 // This file writes the messages of a request as evidence.

@@ -58,14 +58,12 @@ func (m *Facts) findStop() Stops {
 		return o.Invoked.Time <= invoked || o.Returned.Time <= returned || !s.failedWithMajority(o)
 	})
 	if len(failed) > 0 {
-		outages := m.FindOutages()
-		last := Longest(outages, Span{max(returned, 0) + 1, forever})
-		isUnusual := last.Length >= max(s.election, Longest(outages, Span{0, returned - 1}).Length)
-		switch at := failed[0].Invoked.Time; {
-		case last.Length >= max(s.election, slowElection):
-			return Stops{Failing: 1, At: at}
-		case fault >= 0 || isUnusual:
-			return Stops{TooEarly: 1, At: at}
+		isLong, isUnusual := m.rateLastOutage(returned)
+		if isLong {
+			return Stops{Failing: 1, At: failed[0].Invoked.Time}
+		}
+		if isUnusual || fault >= 0 {
+			return Stops{TooEarly: 1, At: failed[0].Invoked.Time}
 		}
 	}
 	if fault < 0 {
@@ -79,4 +77,13 @@ func (m *Facts) findStop() Stops {
 		return Stops{MajorityLost: 1, At: at}
 	}
 	return Stops{Untried: 1, At: at}
+}
+
+// rateLastOutage reports whether the outage after the last served write is longer than any
+// election, and whether it is longer than a usual one and than all earlier outages.
+func (m *Facts) rateLastOutage(served time.Duration) (isLong, isUnusual bool) {
+	outages, election := m.FindOutages(), m.Servability.election
+	last := Longest(outages, Span{max(served, 0) + 1, forever}).Length
+	earlier := Longest(outages, Span{0, served - 1}).Length
+	return last >= max(election, slowElection), last >= max(election, earlier)
 }

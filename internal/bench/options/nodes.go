@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"maelraft/internal/bench/cluster/process"
-	"maelraft/internal/bench/diagnosis"
 )
 
 // This file decides which program the nodes run, and what the bench knows about it.
@@ -45,14 +44,6 @@ func isOwnProgram(bin string) bool {
 	one, _ := os.Stat(self)
 	other, _ := os.Stat(bin)
 	return os.SameFile(one, other)
-}
-
-// storage returns what the options reveal about where the nodes keep their data.
-func (o Request) storage() diagnosis.Storage {
-	if o.hasDirectories() || o.HasNodeArg("--data-dir") {
-		return diagnosis.InDirectories
-	}
-	return diagnosis.UnknownStorage
 }
 
 // RefuseStray rejects positional arguments without "--" before them, which are probably typos.

@@ -48,7 +48,8 @@ func (o Request) describe(cluster []*transport.Remote) spec.Test {
 		Nodes: spec.Nodes{
 			Names: o.nodeNames(), Bin: o.Bin, Args: o.NodeArgs, Cluster: cluster,
 			DataFlag: o.DataFlag, RunFlag: o.RunFlag, HasDirectories: o.hasDirectories(),
-			Storage: o.storage(), MaxRSS: int64(o.MaxRSS) << 20, NoServices: o.NoServices,
+			StorageUnknown: !o.hasDirectories() && !o.HasNodeArg("--data-dir"),
+			MaxRSS:         int64(o.MaxRSS) << 20, NoServices: o.NoServices,
 			ElectionTimeout: time.Duration(o.ElectionTimeout) * time.Millisecond,
 			RaftNames:       o.RaftNames, Watch: watch, Probe: watch && o.WatchLeader == WatchAuto,
 		},

@@ -52,7 +52,7 @@ func Explain(r *store.Result, e *judge.Evidence) {
 	if nodes := e.Test.Nodes; nodes.Cluster == nil {
 		run.Dir = e.Dir
 		run.LogDir = filepath.Join(e.Dir, store.LogsDir)
-		run.Storage = nodes.Storage
+		run.StorageUnknown = nodes.StorageUnknown
 		run.HasNodeArgs = len(nodes.Args) > 0
 		run.LacksDataFlag = e.Test.Output.AsMaelstrom
 	}

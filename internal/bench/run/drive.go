@@ -9,7 +9,6 @@ import (
 	"maelraft/internal/bench/cluster/clock"
 	"maelraft/internal/bench/cluster/members"
 	"maelraft/internal/bench/cluster/network"
-	"maelraft/internal/bench/diagnosis"
 	"maelraft/internal/bench/faults"
 	"maelraft/internal/bench/history"
 	"maelraft/internal/bench/judge/observe"
@@ -192,7 +191,7 @@ func (b *bench) stayingDown() []string {
 	nodes := b.spec.Nodes
 	down := b.nemesis.KilledForGood(b.spec.Faults.Plan.Lines)
 	isMajorityUp := len(nodes.Names)-len(down) >= members.Majority(len(nodes.Names))
-	if nodes.Storage == diagnosis.InDirectories || !isMajorityUp {
+	if !nodes.StorageUnknown || !isMajorityUp {
 		return nil
 	}
 	return down

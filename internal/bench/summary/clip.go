@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"maelraft/internal/bench/cluster/stderr"
-	"maelraft/internal/bench/diagnosis/transcript"
+	"maelraft/internal/bench/result/transcript"
 )
 
 // MaxShownText is how many bytes of a text that came from a node are shown.

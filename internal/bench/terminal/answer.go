@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"maelraft/internal/base/printable"
-	"maelraft/internal/bench/diagnosis/transcript"
 	"maelraft/internal/bench/result"
+	"maelraft/internal/bench/result/transcript"
 	"maelraft/internal/bench/summary"
 )
 

@@ -8,9 +8,9 @@ import (
 
 	"maelraft/internal/base/printable"
 	"maelraft/internal/bench/checker"
-	"maelraft/internal/bench/diagnosis/transcript"
 	"maelraft/internal/bench/figures"
 	"maelraft/internal/bench/result"
+	"maelraft/internal/bench/result/transcript"
 	"maelraft/internal/bench/summary"
 )
 

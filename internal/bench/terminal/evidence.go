@@ -7,7 +7,7 @@ import (
 
 	"maelraft/internal/base/printable"
 	"maelraft/internal/bench/cluster/stderr"
-	"maelraft/internal/bench/diagnosis/transcript"
+	"maelraft/internal/bench/result/transcript"
 	"maelraft/internal/bench/summary"
 )
 

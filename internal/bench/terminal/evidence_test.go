@@ -9,7 +9,7 @@ import (
 
 	"maelraft/internal/base/printable"
 	"maelraft/internal/bench/cluster/stderr"
-	"maelraft/internal/bench/diagnosis/transcript"
+	"maelraft/internal/bench/result/transcript"
 )
 
 // sentences returns n numbered sentences of the given number of words.

@@ -14,8 +14,8 @@ import (
 	"maelraft/internal/base/printable"
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/cluster/stderr"
-	"maelraft/internal/bench/diagnosis/transcript"
 	"maelraft/internal/bench/result"
+	"maelraft/internal/bench/result/transcript"
 	"maelraft/internal/bench/summary"
 	"maelraft/internal/testseed"
 )

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"maelraft/internal/bench/cluster/stderr"
-	"maelraft/internal/bench/diagnosis/transcript"
+	"maelraft/internal/bench/result/transcript"
 )
 
 // This file finds the wrong operation in a story. Evidence is stored and passed on as plain lines,

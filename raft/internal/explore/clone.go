@@ -30,23 +30,36 @@ var immutable = []reflect.Type{
 // wait for. The causes of its roles only appear in its log.
 var ignored = []reflect.Type{
 	reflect.TypeFor[core.Extension](), reflect.TypeFor[raft.Settings](), reflect.TypeFor[raft.Saved](),
-	reflect.TypeFor[rand.PCG](), reflect.TypeFor[sync.Mutex](), causesType(),
+	reflect.TypeFor[rand.PCG](), reflect.TypeFor[sync.Mutex](), fieldType(replicaType, "causes"),
 }
 
-// causesType returns the unexported type in which a node records the causes of its roles.
-func causesType() reflect.Type {
-	replica, _ := reflect.TypeFor[raft.Node]().FieldByName("r")
-	causes, ok := replica.Type.Elem().FieldByName("causes")
+// replicaType is the unexported type that holds a node's state.
+var replicaType = fieldType(reflect.TypeFor[raft.Node](), "r").Elem()
+
+func fieldType(of reflect.Type, name string) reflect.Type {
+	field, ok := of.FieldByName(name)
 	if !ok {
-		panic("explore: a node has no field causes")
+		panic("explore: a node has no field " + name)
 	}
-	return causes.Type
+	return field.Type
 }
 
 // coreOf returns the core.Core inside a node.
 func coreOf(n *raft.Node) *core.Core {
 	replica := reflect.ValueOf(n).Elem().FieldByName("r").Elem()
-	return (*core.Core)(replica.FieldByName("Core").UnsafePointer())
+	return (*core.Core)(replica.FieldByName("Core").Addr().UnsafePointer())
+}
+
+// block is the memory of one value.
+type block struct {
+	start unsafe.Pointer
+	size  uintptr
+}
+
+// find returns the offset of an address. A node's extensions point to each other in its block.
+func (b block) find(p unsafe.Pointer) (offset uintptr, isInside bool) {
+	offset = uintptr(p) - uintptr(b.start)
+	return offset, offset < b.size
 }
 
 // layout holds the functions that copy and fingerprint the values of a type.
@@ -57,24 +70,29 @@ type layout struct {
 	print func(f *fingerprint, at unsafe.Pointer)
 }
 
-// copies maps each copied pointer to its copy, because a node contains pointer cycles.
-type copies struct{ from, to []unsafe.Pointer }
+// copies maps each copied value to its copy, because a node contains pointer cycles.
+type copies struct {
+	from []block
+	to   []unsafe.Pointer
+}
 
 // clone returns a deep copy that shares only immutable values with the original.
 func clone[T any](value *T) *T {
-	c := copies{make([]unsafe.Pointer, 0, 32), make([]unsafe.Pointer, 0, 32)}
+	c := copies{make([]block, 0, 32), make([]unsafe.Pointer, 0, 32)}
 	t := reflect.TypeFor[T]()
 	return (*T)(c.pointer(t, layoutOf(t), unsafe.Pointer(value)))
 }
 
 func (c *copies) pointer(t reflect.Type, l *layout, from unsafe.Pointer) unsafe.Pointer {
-	if i := slices.Index(c.from, from); i >= 0 {
-		return c.to[i]
+	for i, b := range c.from {
+		if offset, isInside := b.find(from); isInside {
+			return unsafe.Add(c.to[i], offset)
+		}
 	}
 	value := reflect.New(t)
 	value.Elem().Set(reflect.NewAt(t, from).Elem())
 	to := value.UnsafePointer()
-	c.from, c.to = append(c.from, from), append(c.to, to)
+	c.from, c.to = append(c.from, block{from, t.Size()}), append(c.to, to)
 	if l.deepen != nil {
 		l.deepen(c, to)
 	}
@@ -85,10 +103,11 @@ func (c *copies) pointer(t reflect.Type, l *layout, from unsafe.Pointer) unsafe.
 type fingerprint struct {
 	text []byte
 	past time.Duration // timestamps up to this one are equivalent
+	node block         // of the replica that is being printed
 }
 
 func fingerprintOf[T any](value *T, past time.Duration) []byte {
-	f := fingerprint{make([]byte, 0, 1024), past}
+	f := fingerprint{text: make([]byte, 0, 1024), past: past}
 	layoutOf(reflect.TypeFor[T]()).print(&f, unsafe.Pointer(value))
 	return f.text
 }
@@ -198,12 +217,16 @@ func (l *layout) ofPointer(t reflect.Type) {
 		}
 	}
 	l.print = func(f *fingerprint, at unsafe.Pointer) {
-		if p := *(*unsafe.Pointer)(at); p != nil {
-			f.number(1)
-			elem.print(f, p)
-		} else {
+		p := *(*unsafe.Pointer)(at)
+		if _, isLink := f.node.find(p); isLink || p == nil {
 			f.number(0)
+			return
 		}
+		if t.Elem() == replicaType {
+			f.node = block{p, replicaType.Size()}
+		}
+		f.number(1)
+		elem.print(f, p)
 	}
 }
 

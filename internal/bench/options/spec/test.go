@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"maelraft/internal/bench/cluster/network"
-	"maelraft/internal/bench/diagnosis"
 	"maelraft/internal/bench/faults"
 	"maelraft/internal/bench/faults/faultplan"
 	"maelraft/internal/bench/options/shell"
@@ -34,9 +33,9 @@ type Nodes struct {
 	Args              []string
 	Cluster           []*transport.Remote // nodes that are already running, or nil
 	DataFlag, RunFlag string
-	HasDirectories    bool              // each node is given a place of its own for its data
-	Storage           diagnosis.Storage // where they keep their data, as far as that is known
-	MaxRSS            int64             // in bytes; 0 means no limit
+	HasDirectories    bool  // each node is given a place of its own for its data
+	StorageUnknown    bool  // neither the bench nor their arguments give them a directory
+	MaxRSS            int64 // in bytes; 0 means no limit
 	NoServices        bool
 	ElectionTimeout   time.Duration // 0 if it is not given
 	RaftNames         string        // valid for raftmsg.ParseNames

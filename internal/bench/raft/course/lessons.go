@@ -279,7 +279,7 @@ var snapshotLesson = Lesson{
 			Step: "behind",
 			Text: "The log grows with every write, although the store keeps only the latest " +
 				"value of each key. Watch what the next write does to the logs.",
-			Code: "raft/snapshots.go: snapshotIsDue",
+			Code: "raft/snapshots.go: isDue",
 		},
 		{
 			Step: "compacted",
@@ -291,7 +291,7 @@ var snapshotLesson = Lesson{
 			Step: "sent",
 			Text: "No AppendEntries can fill that gap, so the leader sends its snapshot in " +
 				"InstallSnapshot.",
-			Code: "raft/snapshots_send.go: sendSnapshot",
+			Code: "raft/snapshots_send.go: sendTo",
 		},
 		{
 			Step: "installed",
