@@ -5,7 +5,8 @@ import (
 	"syscall"
 )
 
-// killWithParent makes the kernel kill the program, but not its children, if this process dies.
+// killWithParent makes the kernel kill the program, but not its children, if this process dies. It
+// also does so if only the calling thread ends, as one does that has watched the syncs of a node.
 func killWithParent(attr *syscall.SysProcAttr) { attr.Pdeathsig = syscall.SIGKILL }
 
 // ownProgram returns a path by which a child can run this program, and the child's ExtraFiles. The

@@ -16,5 +16,5 @@ func ownProgram() (path string, files []*os.File) {
 	return path, nil
 }
 
-// killWithParent does nothing, because only Linux has a parent-death signal. The guard remains.
+// killWithParent does nothing, because only Linux has a parent-death signal.
 func killWithParent(*syscall.SysProcAttr) {}

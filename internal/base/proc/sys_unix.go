@@ -18,7 +18,9 @@ const Supported = true
 // reaches only this process.
 func isolate(cmd *exec.Cmd, group int) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pgid: group}
-	killWithParent(cmd.SysProcAttr)
+	if group == 0 { // without a guard
+		killWithParent(cmd.SysProcAttr)
+	}
 }
 
 // inodes returns the inodes of open files.
