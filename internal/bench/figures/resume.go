@@ -43,13 +43,7 @@ func (m *Facts) findStop() Stops {
 	if len(writes) == 0 {
 		return Stops{}
 	}
-	invoked, returned := time.Duration(-1), time.Duration(-1) // of the last served writes
-	for _, o := range writes {
-		if s.endsOutage(o) {
-			invoked = o.Invoked.Time
-			returned = max(returned, o.Returned.Time)
-		}
-	}
+	invoked, returned := s.lastServed(writes)
 	// A write that ends just after the start of a fault may have been committed before it.
 	fault := slices.IndexFunc(m.Phases, func(p faults.Phase) bool {
 		return p.StartsFault() && p.At <= m.End && invoked < p.At && returned < p.At+m.settleTime()
@@ -86,4 +80,16 @@ func (m *Facts) rateLastOutage(served time.Duration) (isLong, isUnusual bool) {
 	last := Longest(outages, Span{max(served, 0) + 1, forever}).Length
 	earlier := Longest(outages, Span{0, served - 1}).Length
 	return last >= max(election, slowElection), last >= max(election, earlier)
+}
+
+// lastServed returns the latest invocation and reply of the writes that end an outage, or -1.
+func (s *servability) lastServed(writes []*history.Op) (invoked, returned time.Duration) {
+	invoked, returned = -1, -1
+	for _, o := range writes {
+		if s.endsOutage(o) {
+			invoked = o.Invoked.Time
+			returned = max(returned, o.Returned.Time)
+		}
+	}
+	return invoked, returned
 }

@@ -136,7 +136,10 @@ func lessonStory() result.Story {
 		{Src: "n2", Dest: "n0", From: 100 * ms, To: 200 * ms},
 	}
 	s.Lesson = "An election"
-	s.Captions = []result.Caption{{100 * ms, "n0 campaigns.", "core.campaign"}, {200 * ms, "n0 leads.", ""}}
+	s.Captions = []result.Caption{
+		{At: 100 * ms, Text: "n0 campaigns.", Code: "core.campaign"},
+		{At: 200 * ms, Text: "n0 leads."},
+	}
 	return s
 }
 
@@ -154,7 +157,7 @@ func hostileStory() result.Story {
 	j.send(100*ms, "n1", "n2", "append_entries_res", `"term":1,"success":true,"match_index":9e15`)
 	s := validStory(3, j)
 	s.Phases = append(s.Phases, phaseOf(10*ms, onNodes(1, hostile, hostile)))
-	s.Captions = []result.Caption{{30 * ms, hostile, hostile}}
+	s.Captions = []result.Caption{{At: 30 * ms, Text: hostile, Code: hostile}}
 	s.Result.Violations = []*protocol.Violation{{Node: "n0", Why: hostile, At: 90 * ms}}
 	s.Result.Scenarios = []result.Scenario{{Name: hostile, Reached: true, Steps: []result.ScenarioStep{{Text: hostile}}}}
 	s.Result.Raft = &result.Raft{Findings: []result.RaftFinding{

@@ -35,7 +35,7 @@ func diskNotes(d figures.Disks, cuts int) (notes []string) {
 // uncheckedDisks lists what wipes, slow disks and some power cuts have not reached.
 func uncheckedDisks(d figures.Disks, cuts int) (all []result.Unchecked) {
 	add := func(fault, text string) {
-		all = append(all, result.Unchecked{fault, "Not checked: " + text})
+		all = append(all, result.Unchecked{Name: fault, Text: "Not checked: " + text})
 	}
 	subject := "the power cuts"
 	if cuts == 1 {

@@ -13,7 +13,7 @@ func TestFaultsOfSeveralTestsAddUp(t *testing.T) {
 	one := figures.Faults{
 		Effective: map[string]int{"kill": 0, "loss": 1}, Dropped: 3,
 		Requests: 9, Served: 7, WithoutMajority: 1,
-		OtherErrors: []figures.ErrorCount{{history.Timeout, 1, ""}},
+		OtherErrors: []figures.ErrorCount{{Code: history.Timeout, Count: 1}},
 	}
 	sum := one
 	sum.Add(figures.Faults{})
