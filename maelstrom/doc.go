@@ -8,5 +8,6 @@
 // the packages below it, and docs/cluster/reference/protocol.md describes the requests and their
 // limits.
 //
-// Package systemtest has the tests of whole nodes and clusters.
+// The tests of whole nodes and clusters are in internal/systemtest. Those under random faults in
+// virtual time are here (swarm_test.go).
 package maelstrom

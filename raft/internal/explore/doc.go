@@ -9,7 +9,7 @@
 // also send heartbeats, or receive a transfer or membership change. Equal states are visited once;
 // clone.go copies and fingerprints them.
 //
-// Each test starts from a scripted prefix, such as Figure 8 of the paper. `make explore STATES=N`
+// Most tests start from a scripted prefix, such as Figure 8 of the paper. `make explore STATES=N`
 // sets the limit per search.
 //
 // # Simplifications
