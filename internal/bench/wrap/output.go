@@ -19,6 +19,8 @@ type output struct {
 
 func newOutput(w io.Writer) *output {
 	o := &output{buffer: bufio.NewWriterSize(w, 64<<10)}
+	o.mu.Lock() // the timer may fire before it is stored
+	defer o.mu.Unlock()
 	o.timer = time.AfterFunc(maxDelay, func() {
 		_, _ = o.Write(nil) // the next call repeats the error
 	})
