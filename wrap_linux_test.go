@@ -64,7 +64,11 @@ func TestWrapReportsFailures(t *testing.T) {
 			[]string{"my words", "the server has ended: exit status 3"},
 		},
 		{"--client cat -- true", 255, []string{"must stay in the foreground"}},
-		{"--client cat -- no-such-server", 255, []string{"cannot start the server", "no-such-server"}},
+		{
+			"--client cat -- no-such-server", 255, []string{
+				"cannot start the server", "no-such-server",
+			},
+		},
 		{"--client false -- " + listens, 254, []string{"the client has ended: exit status 1"}},
 		{"--client ./absent -- " + listens, 254, []string{"start the client", "is missing"}},
 		{"--client cat -- cat {nmae}", 254, []string{"refused to start", "{nmae} is none of"}},
@@ -72,7 +76,8 @@ func TestWrapReportsFailures(t *testing.T) {
 		cmd := wrapTest(t, c.args, "--watch-leader off")
 		out, _ := cmd.CombinedOutput()
 		for _, want := range c.want {
-			if code := cmd.ProcessState.ExitCode(); code != c.code || !strings.Contains(string(out), want) {
+			if code := cmd.ProcessState.ExitCode(); code != c.code ||
+				!strings.Contains(string(out), want) {
 				t.Errorf("%s: exit code %d, want %d and %q:\n%s", c.args, code, c.code, want, out)
 			}
 		}
@@ -133,7 +138,8 @@ func TestForbiddenNamespacesAreRefused(t *testing.T) {
 			GidMappings: []syscall.SysProcIDMap{{HostID: os.Getegid(), Size: 1}},
 		}
 		out, err := cmd.CombinedOutput()
-		if cmd.ProcessState.ExitCode() != 254 || !strings.Contains(string(out), "sysctl user."+limit) {
+		if cmd.ProcessState.ExitCode() != 254 ||
+			!strings.Contains(string(out), "sysctl user."+limit) {
 			t.Errorf("%v\n%s", err, out)
 		}
 	}

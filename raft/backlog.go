@@ -49,7 +49,8 @@ func (n *Node) Throttle(on bool) {
 // replaceHungLeader starts a transfer if the state machine hangs. If no node can take over, the
 // leader stays and tries again later.
 func (r *replica) replaceHungLeader() {
-	if r.backlog.isThrottled() && r.Now-r.backlog.waitsSince >= hungAfter && r.transfer.mayAppend() {
+	if r.backlog.isThrottled() && r.Now-r.backlog.waitsSince >= hungAfter &&
+		r.transfer.mayAppend() {
 		r.backlog.waitsSince = r.Now
 		_ = r.transfer.start("")
 	}

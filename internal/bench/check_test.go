@@ -104,24 +104,42 @@ func TestCheckReports(t *testing.T) {
 			"key-does-not-exist 1", "no anomalies found by Maelstrom's rules, anomalies found by the strict rules\n", "read: no such key",
 			"Not valid: not-linearizable (1)",
 		}},
-		{"strictly invalid, with quirks", CheckOptions{Files: []string{lie}, MaelstromQuirks: true}, exit.Valid, terminal.LineValid, []string{
+		{"strictly invalid, with quirks", CheckOptions{
+			Files: []string{lie}, MaelstromQuirks: true,
+		}, exit.Valid, terminal.LineValid, []string{
 			"read: no such key", "Not valid if judged strictly: ", "Verdict: valid as Maelstrom judges, invalid as judged strictly",
 		}},
-		{"invalid", CheckOptions{Files: []string{stale}, MaelstromQuirks: true}, exit.Invalid, terminal.LineInvalid, []string{
+		{"invalid", CheckOptions{
+			Files: []string{stale}, MaelstromQuirks: true,
+		}, exit.Invalid, terminal.LineInvalid, []string{
 			"Checker: anomalies found\n", "write 2: ok", "read 1: ok",
 		}},
-		{"no success", CheckOptions{Files: []string{useless}}, exit.Invalid, terminal.LineInvalid, []string{
+		{"no success", CheckOptions{
+			Files: []string{useless},
+		}, exit.Invalid, terminal.LineInvalid, []string{
 			"Checker: no anomalies found\n", "no cas operation succeeded (1 tried)",
 		}},
-		{"nothing", CheckOptions{Files: []string{empty}}, exit.Unknown, terminal.LineUnknown, []string{"no operation was issued"}},
-		{"the worst counts", CheckOptions{Files: []string{valid, stale, empty}}, exit.Invalid, terminal.LineInvalid, []string{valid, stale, empty}},
+		{
+			"nothing", CheckOptions{Files: []string{empty}}, exit.Unknown, terminal.LineUnknown, []string{
+				"no operation was issued",
+			},
+		},
+		{
+			"the worst counts", CheckOptions{
+				Files: []string{valid, stale, empty},
+			}, exit.Invalid, terminal.LineInvalid, []string{valid, stale, empty},
+		},
 		{
 			"models unknown",
 			CheckOptions{Files: []string{"workload/rwregister/testdata/txn-rw-register-parrot.edn.gz"}},
 			exit.Invalid, terminal.LineInvalid,
 			[]string{"Note: transactions are checked against strict-serializable because"},
 		},
-		{"quiet", CheckOptions{Files: []string{stale, valid}, Quiet: true}, exit.Invalid, terminal.LineInvalid, nil},
+		{
+			"quiet", CheckOptions{
+				Files: []string{stale, valid}, Quiet: true,
+			}, exit.Invalid, terminal.LineInvalid, nil,
+		},
 	} {
 		var out bytes.Buffer
 		r, err := Check(t.Context(), c.opts, &out)

@@ -35,8 +35,9 @@ func TestStackTraceLeavesTheStoryOnTheScreen(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			command := ReplayCommand{
-				File:   writeFile(t, t.TempDir(), "schedule.json", firstWake),
-				Bin:    python.Edit(t, "../../docs/course/solutions/raft.py", "self.start_election()", c.crash),
+				File: writeFile(t, t.TempDir(), "schedule.json", firstWake),
+				Bin: python.Edit(t, "../../docs/course/solutions/raft.py",
+					"self.start_election()", c.crash),
 				Output: virtualOutput{Store: t.TempDir()},
 			}
 			out := struct {

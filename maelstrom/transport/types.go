@@ -18,8 +18,8 @@ type Status struct {
 	Links   map[string]backend.LinkStatus `json:"links"`
 	// Addresses are those of the peers, by name.
 	Addresses map[string]string `json:"addresses,omitempty"`
-	// Identities are the random identities of the node and of all peers that it has known. They tell
-	// two clusters of one name apart.
+	// Identities are the random identities of the node and of all peers that it has known. They
+	// tell two clusters of one name apart.
 	Identities []string `json:"identities,omitempty"`
 	// ServicesError says why the services of a program are unavailable at this node.
 	ServicesError string `json:"services_error,omitempty"`

@@ -24,8 +24,10 @@ func TestWhichCrashesAPowerCutMakesInvalid(t *testing.T) {
 		e                   *Evidence
 		isInvalid, getsHint bool
 	}{
-		"after a loss":       {&Evidence{Watched: true, Disks: lost, Failure: crash}, true, false},
-		"with code 254":      {&Evidence{Watched: true, Disks: lost, Failure: misused}, false, false},
+		"after a loss": {&Evidence{Watched: true, Disks: lost, Failure: crash}, true, false},
+		"with code 254": {
+			&Evidence{Watched: true, Disks: lost, Failure: misused}, false, false,
+		},
 		"without a loss":     {&Evidence{Watched: true, Failure: crash}, false, false},
 		"at a spared node":   {&Evidence{Watched: true, Disks: lost, Failure: spared}, false, false},
 		"at an uncut node":   {&Evidence{Watched: true, Disks: lost, Failure: uncut}, false, false},

@@ -97,7 +97,8 @@ func newCase(a checker.Anomaly) (c caseData) {
 			text = a.Captions[i]
 		}
 		c.Ops = append(c.Ops, caseOp{
-			summary.Clip(o.Node, maxCell), millis(o.Invoked.Time), millis(o.Returned.Time), summary.Clip(text, 4*maxCell),
+			summary.Clip(o.Node, maxCell), millis(o.Invoked.Time), millis(o.Returned.Time),
+			summary.Clip(text, 4*maxCell),
 		})
 	}
 	c.Arrows = slices.DeleteFunc(slices.Clone(a.Arrows), func(w checker.Arrow) bool {

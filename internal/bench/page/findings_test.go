@@ -78,7 +78,9 @@ func replayStory() result.Story {
 	s := raftStory()
 	s.Virtual, s.Ops[4].Node = true, "n1"
 	for i := range 9 {
-		s.Captions = append(s.Captions, result.Caption{At: time.Duration(i+1) * 100 * ms, Text: "n0 acts."})
+		s.Captions = append(s.Captions, result.Caption{
+			At: time.Duration(i+1) * 100 * ms, Text: "n0 acts.",
+		})
 	}
 	failWith(&s, checker.Anomaly{Name: "lost", Meaning: "A write is gone.", Ops: s.Ops[4:5]})
 	return s

@@ -37,7 +37,10 @@ func changeRows(s result.Story) ([]changeRow, string) {
 		if number++; number > maxChanges {
 			continue
 		}
-		row := changeRow{Number: number, Move: c.Move, What: summary.Clip(c.Text(), maxWho), Asked: c.Asked, From: c.From, Took: c.To - c.From, Answer: c.Outcome(), End: c.End()}
+		row := changeRow{
+			Number: number, Move: c.Move, What: summary.Clip(c.Text(), maxWho), Asked: c.Asked,
+			From: c.From, Took: c.To - c.From, Answer: c.Outcome(), End: c.End(),
+		}
 		if c.Answer != nil {
 			row.Then = summary.Clip(c.Answer.Text(), maxWho)
 		}

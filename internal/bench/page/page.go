@@ -171,7 +171,8 @@ func fillPage(w io.Writer, s result.Story) error {
 func newView(s result.Story) (view, error) {
 	r := s.Result
 	p := view{
-		Result: r, When: filepath.Base(r.Store), Command: summary.Clip(s.Command, summary.MaxShownText), Watched: len(s.Samples) > 0,
+		Result: r, When: filepath.Base(r.Store),
+		Command: summary.Clip(s.Command, summary.MaxShownText), Watched: len(s.Samples) > 0,
 		Conditions: s.Conditions, Tiles: tiles(r), Latency: summary.LatencyRows(r.Figures),
 		Challenge: s.Challenge, Headline: headlineOf(s),
 	}
@@ -286,7 +287,10 @@ func tiles(r result.Result) []tile {
 		})
 	}
 	if f.ProcessorSum > 0 {
-		list = append(list, tile{"CPU time", fmt.Sprintf("%.2f", f.ProcessorSum), "ms per operation", summary.ProcessorShares(f.Processor)})
+		list = append(list, tile{
+			"CPU time", fmt.Sprintf("%.2f", f.ProcessorSum), "ms per operation",
+			summary.ProcessorShares(f.Processor),
+		})
 	}
 	if !f.Messages.Uncounted {
 		list = append(list, tile{
@@ -308,7 +312,9 @@ func typeRows(f figures.Figures) []typeData {
 	rest := typeData{Name: fmt.Sprintf("%d other types", len(kinds)-maxTypes)}
 	for i, kind := range kinds {
 		if i < maxTypes {
-			rows = append(rows, typeData{summary.Clip(kind, 40), sent[kind], rounded(f.PerServedByType[kind])})
+			rows = append(rows, typeData{
+				summary.Clip(kind, 40), sent[kind], rounded(f.PerServedByType[kind]),
+			})
 			continue
 		}
 		rest.Sent += sent[kind]

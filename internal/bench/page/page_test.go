@@ -82,7 +82,10 @@ func fakeStory(n int) result.Story {
 	f.Conclude()
 	s := result.Story{
 		Facts: f, Conditions: []string{"network  as usual"}, Command: "maelraft test",
-		Result: result.Result{Verdict: checker.Invalid, Official: checker.Valid, Strict: checker.Invalid, Figures: f.Measure()},
+		Result: result.Result{
+			Verdict: checker.Invalid, Official: checker.Valid, Strict: checker.Invalid,
+			Figures: f.Measure(),
+		},
 	}
 	s.Result.Reasons = []string{hostile}
 	s.Result.Stderr = map[string][]string{"n1": {"Traceback", hostile}}
@@ -248,7 +251,8 @@ func TestPageIsBounded(t *testing.T) {
 func TestPageWithoutOperations(t *testing.T) {
 	t.Parallel()
 	s := fakeStory(0)
-	s.End, s.Messages, s.Result.Violations, s.Result.Checked, s.Samples = 1, nil, nil, checker.Result{}, nil
+	s.End, s.Messages, s.Samples = 1, nil, nil
+	s.Result.Violations, s.Result.Checked = nil, checker.Result{}
 	var b bytes.Buffer
 	if err := fillPage(&b, s); err != nil {
 		t.Fatal(err)

@@ -89,7 +89,11 @@ func raftStory() result.Story {
 		Proof: []string{"n0 sends entries", "n2 sends entries"},
 	}}}
 	s.Result.Scenarios = []result.Scenario{
-		{Name: "election", Reached: true, To: 250 * ms, Steps: []result.ScenarioStep{{At: 200 * ms, Text: "n0 wins."}}},
+		{
+			Name: "election", Reached: true, To: 250 * ms, Steps: []result.ScenarioStep{
+				{At: 200 * ms, Text: "n0 wins."},
+			},
+		},
 	}
 	return s
 }
@@ -159,7 +163,9 @@ func hostileStory() result.Story {
 	s.Phases = append(s.Phases, phaseOf(10*ms, onNodes(1, hostile, hostile)))
 	s.Captions = []result.Caption{{At: 30 * ms, Text: hostile, Code: hostile}}
 	s.Result.Violations = []*protocol.Violation{{Node: "n0", Why: hostile, At: 90 * ms}}
-	s.Result.Scenarios = []result.Scenario{{Name: hostile, Reached: true, Steps: []result.ScenarioStep{{Text: hostile}}}}
+	s.Result.Scenarios = []result.Scenario{
+		{Name: hostile, Reached: true, Steps: []result.ScenarioStep{{Text: hostile}}},
+	}
 	s.Result.Raft = &result.Raft{Findings: []result.RaftFinding{
 		{Text: hostile, At: 80 * ms, Messages: []int{99, id}, Proof: []string{hostile}},
 	}}
@@ -270,7 +276,8 @@ func TestPageOfFailedStage(t *testing.T) {
 	s := validStory(3, &journal{})
 	s.Challenge = "raft-election"
 	s.Result.Scenarios = []result.Scenario{{
-		Name: "election", Why: "no leader", From: 10 * ms, To: 90 * ms, Steps: []result.ScenarioStep{{At: 20 * ms}},
+		Name: "election", Why: "no leader", From: 10 * ms, To: 90 * ms,
+		Steps: []result.ScenarioStep{{At: 20 * ms}},
 	}}
 	for drop, want := range map[time.Duration]float64{15 * ms: 90, 50 * ms: 50, 95 * ms: 90} {
 		b := newPlayerBuilder(s)

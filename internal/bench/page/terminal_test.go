@@ -33,7 +33,8 @@ func TestStrictFailureNamesTheFlag(t *testing.T) {
 	t.Parallel()
 	for _, official := range []checker.Verdict{checker.Valid, checker.Unknown, checker.Invalid} {
 		s := raftStory()
-		s.Result.Verdict, s.Result.Strict, s.Result.Official = checker.Invalid, checker.Invalid, official
+		s.Result.Verdict, s.Result.Strict = checker.Invalid, checker.Invalid
+		s.Result.Official = official
 		var page strings.Builder
 		if err := fillPage(&page, s); err != nil {
 			t.Fatal(err)
@@ -42,9 +43,11 @@ func TestStrictFailureNamesTheFlag(t *testing.T) {
 		var printed strings.Builder
 		terminal.NewPrinter(&printed, false).Conclude(s.Result, summary.AnswerOf(s.Result))
 		for _, text := range []string{printed.String(), header} {
-			named, alone := strings.Contains(text, "--maelstrom-quirks"), strings.Contains(text, "rules alone")
+			named, alone := strings.Contains(text, "--maelstrom-quirks"), strings.Contains(text,
+				"rules alone")
 			if named != (official != checker.Invalid) || alone != (official == checker.Valid) {
-				t.Errorf("officially %s: names the flag: %v; says alone: %v", official, named, alone)
+				t.Errorf("officially %s: names the flag: %v; says alone: %v", official, named,
+					alone)
 			}
 		}
 	}
@@ -54,13 +57,18 @@ func TestCrashKeepsWhatMattersOfStderr(t *testing.T) {
 	log := strings.Repeat("Sent "+strings.Repeat("x ", 60)+"\n", 100)
 	library := strings.Repeat("lib.Run()\n\t/mod/lib@v1.0.0/run.go:7\n", 100)
 	for _, c := range []struct{ end, shown, summary string }{
-		{"panic: no\nmain.f()\n\t/app/main.go:15\n" + library, "/app/main.go:15", "go:15: panic: no"},
+		{
+			"panic: no\nmain.f()\n\t/app/main.go:15\n" + library, "/app/main.go:15",
+			"go:15: panic: no",
+		},
 		{"panic: no\n\t/app/main.go:15\n" + log + "disk full\n", "go:15: panic: no", "disk full"},
 		{"no handler\ngiving up\n", "no handler", "giving up"},
 	} {
 		var tail stderr.Tail
 		fmt.Fprint(&tail, log+c.end)
-		f := result.Finding{Text: "n0 ended.\n" + strings.Join(tail.Quote(), "\n"), Verdict: checker.Unknown}
+		f := result.Finding{
+			Text: "n0 ended.\n" + strings.Join(tail.Quote(), "\n"), Verdict: checker.Unknown,
+		}
 		s := counterStory()
 		s.Result.Findings = []result.Finding{f}
 		out := &struct {

@@ -184,8 +184,8 @@ func ViolationFinding(v *protocol.Violation) Finding {
 	return f
 }
 
-// Summary returns the name and the text of a finding in one line. Of an error that quotes a node, it
-// keeps the first line, and the exception or the last line of the node's stderr.
+// Summary returns the name and the text of a finding in one line. Of an error that quotes a node,
+// it keeps the first line, and the exception or the last line of the node's stderr.
 func (f Finding) Summary() string {
 	text, quoted := f.SplitText()
 	if len(quoted) > 0 {

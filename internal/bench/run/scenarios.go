@@ -26,8 +26,10 @@ func (b *bench) runLoad(ctx context.Context) error {
 		cfg := scenario.Config{
 			Nodes: b.spec.Nodes.Names, Network: b.cluster.Net, Seed: b.spec.Seed,
 			Now: b.recorder.Now, Limit: b.spec.Load.TimeLimit, Prologue: &b.prologue,
-			Names:   raftmsg.ValidNames(b.spec.Nodes.RaftNames),
-			Done:    func(s result.Scenario) { b.out.Doing("Scenario %s: %s", s.Name, s.Outcome()) },
+			Names: raftmsg.ValidNames(b.spec.Nodes.RaftNames),
+			Done: func(s result.Scenario) {
+				b.out.Doing("Scenario %s: %s", s.Name, s.Outcome())
+			},
 			Waiting: b.sayWaiting,
 		}
 		if b.spec.Nodes.HasDirectories {

@@ -72,7 +72,8 @@ func TestStagePrintsTheTraceOfItsSearchOnce(t *testing.T) {
 	o.Store, o.Bin, o.NodeArgs = t.TempDir(), pythonRaft(t), []string{"--bug", "stale-terms-count"}
 	step := regexp.MustCompile(`(?m)^ +(\d+)\. n`)
 	for _, screen := range []printable.Screen{{}, {Columns: 80, Rows: 20}} {
-		text := outputOf(t.Context(), challengeRunner{o, nil, Test}, course.SnapshotStage.Name, screen)
+		text := outputOf(t.Context(), challengeRunner{o, nil, Test}, course.SnapshotStage.Name,
+			screen)
 		steps := step.FindAllStringSubmatch(text, -1)
 		for i, match := range steps {
 			if match[1] != strconv.Itoa(i+1) {

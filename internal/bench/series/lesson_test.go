@@ -34,7 +34,9 @@ func TestLessonIsRepeatedUntilReached(t *testing.T) {
 			tests++
 			reached := tests == needed
 			r.Verdict, r.Store = checker.Valid, dir
-			r.Scenarios = []result.Scenario{{Name: "election", Reached: reached, Steps: make([]result.ScenarioStep, 1)}}
+			r.Scenarios = []result.Scenario{
+				{Name: "election", Reached: reached, Steps: make([]result.ScenarioStep, 1)},
+			}
 			story := o.Added.Narrate(result.Story{Result: r.Result})
 			if (story.Lesson != "") != reached || (story.Captions != nil) != reached {
 				t.Errorf("reached is %v, but the page has %q and %v", reached, story.Lesson, story.Captions)

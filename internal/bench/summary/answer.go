@@ -23,7 +23,8 @@ type Answer struct {
 	Notes []string
 	// Unchecked is what a valid verdict does not cover. A quiet printer shows it in place of Notes.
 	Unchecked []result.Unchecked
-	// Report is the path of the report, and Repeat the command that repeats the run. Each may be "".
+	// Report is the path of the report, and Repeat the command that repeats the run.
+	// Each may be "".
 	Report, Repeat string
 	// DetailsAbove is set if the output before the answer has all the evidence.
 	DetailsAbove bool

@@ -40,7 +40,8 @@ func Besides(all result.Causes, first result.Finding, quirks bool) (notes []stri
 	}
 	// Violations come first in their row, because the others may follow from the first finding.
 	return slices.Concat(listRow("Found before that: ", proven),
-		listRow("Possibly caused by that: ", anomalies), listRow(label, append(violations, others...)))
+		listRow("Possibly caused by that: ", anomalies),
+		listRow(label, append(violations, others...)))
 }
 
 // isDescribedBy reports whether a finding says all that a note on the cause would say.

@@ -70,7 +70,8 @@ func describeOthersKept(count int) string {
 	if count == 0 {
 		return ""
 	}
-	return " results.json lists " + printable.Count(count, "more such file", "more such files") + "."
+	files := printable.Count(count, "more such file", "more such files")
+	return " results.json lists " + files + "."
 }
 
 // maxFilesNamed is how many files a list names.

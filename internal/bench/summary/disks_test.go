@@ -18,7 +18,9 @@ func TestNotesOnDisksClaimOnlyWhatHappened(t *testing.T) {
 		{figures.Disks{Wiped: n0}, 0, "", ""}, // it has failed
 		{figures.Disks{Empty: n0}, 0, "", "a wipe of n0 found no data"},
 		{
-			figures.Disks{Deleted: n0, Empty: both}, 0, "deleted the data of n0.", "a wipe of n1 found",
+			figures.Disks{
+				Deleted: n0, Empty: both,
+			}, 0, "deleted the data of n0.", "a wipe of n1 found",
 		},
 		{figures.Disks{}, 1, "", "found no file"},
 		{figures.Disks{HadFiles: true}, 1, "found no unsynced data", ""},
@@ -53,7 +55,9 @@ func TestLossesNameDataBeforePreallocation(t *testing.T) {
 	for want, cuts := range map[string][]figures.Losses{
 		"the new size of n0/0.tmp.":                            {resized},
 		"4 bytes of n0/b and 2 bytes of n0/a. They tore n0/b.": {resized, torn, torn},
-		"the rename to n0/a.":                                  {{Renames: []string{"n0/a"}}, resized},
+		"the rename to n0/a.": {
+			{Renames: []string{"n0/a"}}, resized,
+		},
 	} {
 		var d figures.Disks
 		for _, c := range cuts {

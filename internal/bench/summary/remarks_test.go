@@ -18,13 +18,21 @@ func TestUncheckedListsWhatAPassLeavesOut(t *testing.T) {
 	}{
 		{func(r *result.Result) { r.Faults.Effective = map[string]int{"kill": 1} }, "", false},
 		{
-			func(r *result.Result) { r.Faults.Effective = map[string]int{"loss": 0} }, "no-effect", false,
+			func(r *result.Result) {
+				r.Faults.Effective = map[string]int{"loss": 0}
+			}, "no-effect", false,
 		},
-		{func(r *result.Result) { r.Faults.Effective = map[string]int{"power-cut": 1} }, "power-cut", true},
+		{
+			func(r *result.Result) {
+				r.Faults.Effective = map[string]int{"power-cut": 1}
+			}, "power-cut", true,
+		},
 		{func(r *result.Result) { r.MaxOutage = time.Second }, "max-outage", true},
 		{func(r *result.Result) { r.Raft = &result.Raft{Rules: rules} }, "", false},
 		{
-			func(r *result.Result) { r.Raft = &result.Raft{Rules: rules, Counts: true} }, "raft", false,
+			func(r *result.Result) {
+				r.Raft = &result.Raft{Rules: rules, Counts: true}
+			}, "raft", false,
 		},
 		{func(r *result.Result) { r.Raft = &result.Raft{Note: "n0 was wiped"} }, "raft", true},
 		{func(r *result.Result) {

@@ -73,7 +73,9 @@ func TestServedAndUnservedAddUp(t *testing.T) {
 				"Of the other 2, " + cutOff + ", and 1 ended in a planned crash of the client.",
 		},
 		{
-			figures.Faults{Requests: 5, WithoutMajority: 1, OtherErrors: failed}, 0, "Served 1 of 5 " +
+			figures.Faults{
+				Requests: 5, WithoutMajority: 1, OtherErrors: failed,
+			}, 0, "Served 1 of 5 " +
 				"requests. Of the other 4, " + cutOff + ", 2 timed out, and 1 failed otherwise.",
 		},
 		{figures.Faults{}, 2, "Outside the load, 2 requests were not served."},

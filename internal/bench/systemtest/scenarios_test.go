@@ -45,7 +45,9 @@ func wantAllReached(t *testing.T, nodes int, r Result) {
 		if s.Name == "old-acknowledgement" && s.Skipped && nodes < 5 {
 			continue
 		}
-		ordered := slices.IsSortedFunc(s.Steps, func(a, b result.ScenarioStep) int { return int(a.At - b.At) })
+		ordered := slices.IsSortedFunc(s.Steps, func(a, b result.ScenarioStep) int {
+			return int(a.At - b.At)
+		})
 		if !s.Reached || len(s.Steps) == 0 || !ordered {
 			t.Errorf("%s: %s; steps: %v", s.Name, s.Outcome(), s.Steps)
 		}
@@ -128,7 +130,9 @@ func TestScenariosExposeBugs(t *testing.T) {
 			o := scenarioOptions(t, c.scenario, seed)
 			o.Raft = false // a proven violation needs no flag
 			r := runScenarios(t, o, launchPlainRaft(c.bug, plainTimeout, seed))
-			named := slices.ContainsFunc(r.Raft.Findings, func(f result.RaftFinding) bool { return f.Rule == c.rule })
+			named := slices.ContainsFunc(r.Raft.Findings, func(f result.RaftFinding) bool {
+				return f.Rule == c.rule
+			})
 			if !named || r.Verdict != checker.Invalid {
 				t.Errorf("%s, want %s: %+v", r.Verdict, c.rule, r.Raft.Findings)
 			}

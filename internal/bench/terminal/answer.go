@@ -89,8 +89,8 @@ func layOut(a summary.Answer, s printable.Screen) (result string, rest []string)
 	return result, slices.Concat(before, evidenceOf(a, s).rows(room), after)
 }
 
-// evidenceOf returns the evidence of the finding. A terminal selects from all its lines, because the
-// wrong operation may be among those that a headline clips.
+// evidenceOf returns the evidence of the finding. A terminal selects from all its lines, because
+// the wrong operation may be among those that a headline clips.
 func evidenceOf(a summary.Answer, s printable.Screen) evidence {
 	f := a.Finding
 	e := evidence{screen: s, lines: f.Evidence, whole: "in the report"}

@@ -36,8 +36,10 @@ func (f *fakeTerminal) kept() (lines []string) {
 func longAnswer() summary.Answer {
 	a := summary.Answer{
 		Verdict: checker.Invalid, Report: "store/latest/report.html",
-		Repeat:  "maelraft test" + strings.Repeat(" --rate 100", 8),
-		Finding: result.Finding{Name: "lost", Text: "It is gone.", Advice: strings.Repeat("Retry. ", 30) + "Done."},
+		Repeat: "maelraft test" + strings.Repeat(" --rate 100", 8),
+		Finding: result.Finding{
+			Name: "lost", Text: "It is gone.", Advice: strings.Repeat("Retry. ", 30) + "Done.",
+		},
 	}
 	for i := range 12 {
 		a.Finding.Evidence = append(a.Finding.Evidence, fmt.Sprint("step", i, strings.Repeat(" word", 70)))

@@ -291,7 +291,8 @@ func reportOtherAdvice(b *strings.Builder, r result.Result) {
 	for _, f := range r.AllFindings() {
 		if !given[f.Advice] {
 			given[f.Advice] = true
-			printable.Fprintf(b, "Also found: %s\n    %s\n", summary.Clip(f.Summary(), summary.MaxShownText), f.Advice)
+			printable.Fprintf(b, "Also found: %s\n    %s\n",
+				summary.Clip(f.Summary(), summary.MaxShownText), f.Advice)
 		}
 	}
 }

@@ -8,9 +8,11 @@ import (
 
 func TestCommandLine(t *testing.T) {
 	c := Config{
-		Server: []string{"db", "--id={number}", "{name}@{ip}", "{dir}/log", "{peers}", "${name} {}"},
-		Peer:   "{name}={ip}:70{number}",
-		Dir:    "/my {name} $HOME",
+		Server: []string{
+			"db", "--id={number}", "{name}@{ip}", "{dir}/log", "{peers}", "${name} {}",
+		},
+		Peer: "{name}={ip}:70{number}",
+		Dir:  "/my {name} $HOME",
 	}
 	want := []string{
 		"db", "--id=2", "b@10.0.0.2", "/my {name} $HOME/log", "a=10.0.0.1:701,b=10.0.0.2:702",

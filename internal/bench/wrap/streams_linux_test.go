@@ -92,7 +92,9 @@ func (n *faultyNetwork) start(index int) *host {
 	if err != nil {
 		panic(explain(err))
 	}
-	h.tunnel = newTunnel(link, func(_ packet, frame []byte) { n.carry(1-index, slices.Clone(frame)) })
+	h.tunnel = newTunnel(link, func(_ packet, frame []byte) {
+		n.carry(1-index, slices.Clone(frame))
+	})
 	ctx, cancel := context.WithCancel(n.t.Context())
 	context.AfterFunc(ctx, func() { link.Close() })
 	h.stop = cancel
@@ -144,7 +146,9 @@ func connect(t *testing.T, seed uint64) (n *faultyNetwork, near, far *net.TCPCon
 	address := &net.TCPAddr{IP: addressOf(1).AsSlice(), Port: 7000}
 	var listener *net.TCPListener
 	var err error
-	n.start(1).do(func() { listener, err = net.ListenTCP("tcp4", &net.TCPAddr{Port: address.Port}) })
+	n.start(1).do(func() {
+		listener, err = net.ListenTCP("tcp4", &net.TCPAddr{Port: address.Port})
+	})
 	if err == nil {
 		n.start(0).do(func() { near, err = net.DialTCP("tcp4", nil, address) })
 	}
@@ -193,8 +197,10 @@ func TestStreamHasTheSameBytesOrIsReset(t *testing.T) {
 			}()
 			got, err := io.ReadAll(near)
 			wasReset := errors.Is(errors.Join(err, <-writeErr), syscall.ECONNRESET)
-			if !bytes.HasPrefix(sent, got) || wasReset != restarts || (!restarts && len(got) < len(sent)) {
-				t.Errorf("seed %d: %d of %d bytes, reset: %v, %v", seed, len(got), len(sent), wasReset, err)
+			if !bytes.HasPrefix(sent, got) || wasReset != restarts ||
+				(!restarts && len(got) < len(sent)) {
+				t.Errorf("seed %d: %d of %d bytes, reset: %v, %v", seed, len(got), len(sent),
+					wasReset, err)
 			}
 		})
 	}

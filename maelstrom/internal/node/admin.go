@@ -82,7 +82,8 @@ func (n *Node) configuration() request.Outcome {
 	status := n.Status()
 	switch {
 	case status.Failed:
-		return request.Rejected(official.TemporarilyUnavailable, "this node has failed; see its log")
+		return request.Rejected(official.TemporarilyUnavailable,
+			"this node has failed; see its log")
 	case !status.Configuration.Member(status.ID):
 		return failed(raft.ErrNotServing)
 	}

@@ -153,7 +153,8 @@ func failed(err error) request.Outcome {
 	case errors.Is(err, raft.ErrUnavailable):
 		return request.Rejected(unavailable, "not executed: no leader served the request in time")
 	case errors.Is(err, raft.ErrOverloaded):
-		o := request.Rejected(unavailable, "not executed: too many requests are waiting at this node")
+		o := request.Rejected(unavailable,
+			"not executed: too many requests are waiting at this node")
 		o.Overloaded = true
 		return o
 	case errors.Is(err, raft.ErrTooLarge):

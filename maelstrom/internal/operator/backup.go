@@ -186,8 +186,8 @@ func findService(own *node.Service, name string) (s node.Service, isLinKV bool, 
 		s, err = builtin.Find(name)
 	}
 	if err != nil || s.Name != name {
-		return s, false, fmt.Errorf("the data belongs to the service %.64q, which this program does "+
-			"not have: use the program that serves it", name)
+		return s, false, fmt.Errorf("the data belongs to the service %.64q, which this "+
+			"program does not have: use the program that serves it", name)
 	}
 	return s, own == nil && name == builtin.Default, nil
 }

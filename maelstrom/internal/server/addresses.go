@@ -170,7 +170,8 @@ func (o Options) PeerNames() ([]string, error) {
 		return nil, err
 	}
 	if !slices.Contains(names, o.ID) {
-		return nil, fmt.Errorf("--peers must name all nodes, this one too, and %q is not there", o.ID)
+		return nil, fmt.Errorf("--peers must name all nodes, this one too, and %q is not there",
+			o.ID)
 	}
 	return slices.Sorted(slices.Values(names)), nil
 }

@@ -46,7 +46,8 @@ func (c *testCluster) attachTo(remotes []*transport.Remote) *attachedNodes {
 		ended := make(chan struct{})
 		go func() {
 			defer close(ended)
-			_ = transport.Attach(remotes, "")(c.Context(), stdin, lineWriter(nodes.route), io.Discard)
+			_ = transport.Attach(remotes, "")(c.Context(), stdin, lineWriter(nodes.route),
+				io.Discard)
 		}()
 		c.Cleanup(func() {
 			stdin.Close()

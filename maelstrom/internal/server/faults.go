@@ -75,7 +75,8 @@ func (m *member) getFaults(w http.ResponseWriter, _ *http.Request) {
 // postFaults replaces the active faults.
 func (m *member) postFaults(w http.ResponseWriter, r *http.Request) {
 	reject := func(status int, text string) {
-		httpapi.WriteJSON(w, status, backend.Error(official.MalformedRequest, text).Append(nil, nil))
+		httpapi.WriteJSON(w, status,
+			backend.Error(official.MalformedRequest, text).Append(nil, nil))
 	}
 	if !m.allowFaults {
 		reject(http.StatusForbidden, "this node causes faults only if it is started with --faults")

@@ -47,7 +47,8 @@ func (c secureCluster) wantLinks() {
 func (c secureCluster) statusTable() string {
 	c.Helper()
 	credentials := sockets.ClientCredentials(c.dir)
-	remotes, err := transport.DialRemotes(c.Context(), []string{"n1:80"}, credentials, buffer(c.dial))
+	remotes, err := transport.DialRemotes(c.Context(), []string{"n1:80"}, credentials,
+		buffer(c.dial))
 	must(c.T, err)
 	defer remotes[0].Close()
 	table, _ := tableOf(c.T, remotes...)

@@ -55,7 +55,8 @@ func reissue(t *testing.T, dir, name string, change func(*x509.Certificate)) {
 	private, err := x509.MarshalPKCS8PrivateKey(key)
 	must(t, err)
 	ca := authorityOf(t, dir)
-	signed, err := x509.CreateCertificate(rand.Reader, template, ca.Leaf, key.Public(), ca.PrivateKey)
+	signed, err := x509.CreateCertificate(rand.Reader, template, ca.Leaf, key.Public(),
+		ca.PrivateKey)
 	must(t, err)
 	writeFile(t, filepath.Join(dir, name), sockets.NodeKeyFile, toPEM("PRIVATE KEY", private))
 	writeFile(t, filepath.Join(dir, name), sockets.NodeFile, toPEM("CERTIFICATE", signed))

@@ -187,7 +187,8 @@ func TestClientCertificates(t *testing.T) {
 			{sockets.ClientCredentials(dir + "/foreign"), "not signed by the authority in our ca.pem", ""},
 		} {
 			for range 3 {
-				_, err := transport.DialRemotes(c.Context(), []string{"n1:80"}, test.own, buffer(c.dial))
+				_, err := transport.DialRemotes(c.Context(), []string{"n1:80"}, test.own,
+					buffer(c.dial))
 				if (err == nil) != (test.told == "") || err != nil && !strings.Contains(err.Error(), test.told) {
 					t.Errorf("%+v: %v", test, err)
 				}

@@ -118,7 +118,8 @@ func New(settings Settings) Pacer {
 	return Intercept(p)
 }
 
-// pacer implements Pacer. It has no function or array field, which raft/internal/explore could not copy.
+// pacer implements Pacer. It has no function or array field, which raft/internal/explore could not
+// copy.
 type pacer struct {
 	settings     Settings
 	estimate     estimate      // of the round trips to the fastest quorum

@@ -13,7 +13,9 @@ func TestPacketsDoNotWaitForInit(t *testing.T) {
 		rt.AddNode("n0")
 		ib := rt.AddNode("n1")
 		rt.HoldPeers("n1")
-		rt.SendFromNode("n0", protocol.Message{Src: "n0", Dest: "n1", Kind: kind, Body: []byte("{}")})
+		rt.SendFromNode("n0", protocol.Message{
+			Src: "n0", Dest: "n1", Kind: kind, Body: []byte("{}"),
+		})
 		if ib.size() != want {
 			t.Errorf("%s: %d messages are queued", kind, ib.size())
 		}

@@ -42,11 +42,23 @@ func TestStagePassesOnlyOnEvidence(t *testing.T) {
 		found  string // of the first failed check
 	}{
 		{"raft-election", func(r *result.Result) { r.Raft = nil }, "no message of Raft"},
-		{"raft-election", func(r *result.Result) { r.Scenarios[2].Reached, r.Scenarios[2].Why = false, "no leader" }, "not reached: no leader"},
+		{
+			"raft-election", func(r *result.Result) {
+				r.Scenarios[2].Reached, r.Scenarios[2].Why = false, "no leader"
+			}, "not reached: no leader",
+		},
 		{"raft-election", func(r *result.Result) { r.Scenarios = nil }, "not reached"},
-		{"raft-election", func(r *result.Result) { r.Raft.Rules[0].Checked, r.Raft.Rules[0].Why = false, "no term" }, "could not be checked: no term"},
+		{
+			"raft-election", func(r *result.Result) {
+				r.Raft.Rules[0].Checked, r.Raft.Rules[0].Why = false, "no term"
+			}, "could not be checked: no term",
+		},
 		{"raft-election", func(r *result.Result) { r.Raft.Rules = nil }, "could not be checked"},
-		{"raft-election", func(r *result.Result) { r.Raft.Note = "the journal is cut" }, "the journal is cut"},
+		{
+			"raft-election", func(r *result.Result) {
+				r.Raft.Note = "the journal is cut"
+			}, "the journal is cut",
+		},
 		{"raft-election", func(r *result.Result) { r.Verdict = checker.Unknown }, "unknown"},
 		{"raft-safety", breaks("state-machine-safety"), "broken"},
 		{"raft-safety", func(r *result.Result) {
@@ -58,9 +70,21 @@ func TestStagePassesOnlyOnEvidence(t *testing.T) {
 		{"raft-safety", breaks("election-restriction"), "broken"},
 		{"raft-safety", breaks("acknowledged-entries-stay"), "broken"},
 		{"raft-replication", breaks("acknowledged-entries-stay"), "broken"},
-		{"raft-safety", func(r *result.Result) { delete(r.Figures.ByFunction, "write") }, "no write succeeded"},
-		{"raft-reads", func(r *result.Result) { r.Checked.Strict.Verdict = checker.Invalid }, "not linearizable"},
-		{"raft-reads", func(r *result.Result) { delete(r.Figures.ByFunction, "cas") }, "no cas succeeded"},
+		{
+			"raft-safety", func(r *result.Result) {
+				delete(r.Figures.ByFunction, "write")
+			}, "no write succeeded",
+		},
+		{
+			"raft-reads", func(r *result.Result) {
+				r.Checked.Strict.Verdict = checker.Invalid
+			}, "not linearizable",
+		},
+		{
+			"raft-reads", func(r *result.Result) {
+				delete(r.Figures.ByFunction, "cas")
+			}, "no cas succeeded",
+		},
 		{"raft-replication", func(r *result.Result) {
 			r.Violations = []*protocol.Violation{
 				{Why: "it answered nothing", Asks: subject.AskAnswer},

@@ -48,7 +48,9 @@ func (l Lesson) Captions(scenarios []result.Scenario) ([]result.Caption, error) 
 	var at time.Duration
 	told := 0 // how many steps the captions so far cover
 	for _, note := range l.Notes {
-		i := slices.IndexFunc(s.Steps, func(step result.ScenarioStep) bool { return step.Key == note.Step })
+		i := slices.IndexFunc(s.Steps, func(step result.ScenarioStep) bool {
+			return step.Key == note.Step
+		})
 		if i < 0 {
 			return nil, fmt.Errorf("the scenario %s did not take its step %s", s.Name, note.Step)
 		}

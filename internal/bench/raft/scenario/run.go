@@ -70,7 +70,9 @@ func Run(ctx context.Context, cfg Config, scenarios []Scenario) []result.Scenari
 	results := make([]result.Scenario, len(scenarios))
 	obstacle := s.try((*Script).awaitCluster)
 	for i, sc := range scenarios {
-		results[i] = result.Scenario{Name: sc.Name, Rule: sc.Rule, Section: sc.Section, Why: obstacle}
+		results[i] = result.Scenario{
+			Name: sc.Name, Rule: sc.Rule, Section: sc.Section, Why: obstacle,
+		}
 		s.failed.describe(&results[i])
 		if why, minNodes := cfg.lacks(sc); why != "" {
 			results[i].Skipped, results[i].Why, results[i].MinNodes = true, why, minNodes

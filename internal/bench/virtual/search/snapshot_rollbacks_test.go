@@ -30,7 +30,8 @@ func TestRollbacksFindACommitIndexThatIsTooLow(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			config := Config{Program: withSnapshots(t), Clusters: 1, Snapshots: true, Tables: true}
-			edited := python.Edit(t, "../../../../docs/course/solutions/"+c.file, c.old, c.replacement)
+			edited := python.Edit(t, "../../../../docs/course/solutions/"+c.file, c.old,
+				c.replacement)
 			config.Program.Args[2] = filepath.Join(filepath.Dir(edited), "snapshots.py")
 			first, got := 2+len(cells)+snapshotTermsLength+raceRounds*len(snapshotRaces), ""
 			if _, f := playSearch(t, config, first, first+1); f != nil {

@@ -11,7 +11,9 @@ func withSnapshots(t *testing.T, args ...string) virtual.Config {
 	t.Helper()
 	return virtual.Config{
 		Bin: python.Require(t), DataFlag: virtual.DefaultDataFlag,
-		Args: append([]string{"-S", "-B", "../../../../docs/course/solutions/snapshots.py"}, args...),
+		Args: append([]string{
+			"-S", "-B", "../../../../docs/course/solutions/snapshots.py",
+		}, args...),
 	}
 }
 

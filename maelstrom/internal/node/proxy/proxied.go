@@ -107,7 +107,9 @@ func (m *Member) Receive(from string, message jsonl.Object) error {
 	number := f.Uint("number")
 	run := f.Uint("life")
 	timeout := min(f.Uint("patience_us"), uint64(maxProxiedTimeout.Microseconds()))
-	r := m.node.NewRequest(backend.Request{Client: f.Name("client"), Body: f.Nested("body").Clone()})
+	r := m.node.NewRequest(backend.Request{
+		Client: f.Name("client"), Body: f.Nested("body").Clone(),
+	})
 	r.Seen = raft.Index(f.Uint("seen"))
 	r.Deadline = time.Now().Add(time.Duration(timeout) * time.Microsecond)
 	if f.Err != nil {

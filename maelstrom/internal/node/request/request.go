@@ -21,7 +21,8 @@ type Request struct {
 	Deadline time.Time
 	// MayBeExecuted says that an earlier attempt has timed out with an unknown outcome.
 	MayBeExecuted bool
-	// Decoded is the operation of a failed attempt, so that the service decodes a request only once.
+	// Decoded is the operation of a failed attempt, so that the service decodes a request only
+	// once.
 	Decoded any
 }
 

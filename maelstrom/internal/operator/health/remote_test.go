@@ -46,7 +46,9 @@ func TestProblems(t *testing.T) {
 		},
 		{
 			reporting(transport.Status{
-				Up: true, Program: "toy", Links: map[string]backend.LinkStatus{"n2": {Error: "n2 knows another n1"}},
+				Up: true, Program: "toy", Links: map[string]backend.LinkStatus{
+					"n2": {Error: "n2 knows another n1"},
+				},
 			}),
 			"receives nothing from n2: n2 knows another n1",
 		},

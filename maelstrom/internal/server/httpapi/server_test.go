@@ -216,7 +216,9 @@ func TestTooManyConnections(t *testing.T) {
 // Clients get the files that the node does not need itself.
 func TestFewFiles(t *testing.T) {
 	for _, c := range []struct{ files, nodes, want int }{
-		{1 << 20, 3, backend.MaxConnections}, {1024, 3, 936}, {256, 3, 168}, {256, 20, 32}, {103, 3, 0}, {256, 23, 0}, {0, 1, 0},
+		{
+			1 << 20, 3, backend.MaxConnections,
+		}, {1024, 3, 936}, {256, 3, 168}, {256, 20, 32}, {103, 3, 0}, {256, 23, 0}, {0, 1, 0},
 	} {
 		if got, err := ConnectionLimit(c.files, c.nodes); got != c.want || (got == 0) != (err != nil) {
 			t.Errorf("%d files, %d nodes: %d connections, not %d; %v", c.files, c.nodes, got, c.want, err)
