@@ -6,8 +6,8 @@ import (
 	"os"
 	"strings"
 
+	"maelraft/internal/base/cli"
 	"maelraft/internal/base/printable"
-	"maelraft/internal/base/signals"
 	"maelraft/internal/base/suggest"
 	"maelraft/internal/bench/options"
 	"maelraft/internal/bench/raft/course"
@@ -31,7 +31,7 @@ func (c LearnCommand) Run() error {
 	if err != nil {
 		return exit.WithCode(err)
 	}
-	ctx, stop := signals.Attended()
+	ctx, stop := cli.AttendedContext()
 	defer stop()
 	page, err := series.Runner(series.Test).Teach(ctx, lesson, c.Store, c.Seed, os.Stderr)
 	if err != nil {

@@ -11,7 +11,6 @@ import (
 
 	"maelraft/internal/base/cli"
 	"maelraft/internal/base/printable"
-	"maelraft/internal/base/signals"
 	"maelraft/internal/base/suggest"
 	"maelraft/internal/bench/options"
 	"maelraft/internal/bench/options/shell"
@@ -124,7 +123,7 @@ func (t maelstromTest) Run() error {
 	if err != nil {
 		return err
 	}
-	ctx, stop := signals.Attended()
+	ctx, stop := cli.AttendedContext()
 	defer stop()
 	o.Added.Program = shell.ProgramOf(os.Args[0])
 	o.Added.Program.Linked = IsMaelstrom(os.Args[0])

@@ -9,7 +9,6 @@ import (
 
 	"maelraft/internal/base/cli"
 	"maelraft/internal/base/printable"
-	"maelraft/internal/base/signals"
 	"maelraft/internal/bench/options"
 	"maelraft/internal/bench/options/shell"
 	"maelraft/internal/bench/series"
@@ -54,7 +53,7 @@ func (t TestCommand) Refused(err error) {
 
 // Run runs the tests that the command line selects. kong calls it.
 func (t TestCommand) Run() error {
-	ctx, stop := signals.Attended()
+	ctx, stop := cli.AttendedContext()
 	defer stop()
 	text := os.Stdout
 	if t.JSON {

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"maelraft/internal/base/cli"
-	"maelraft/internal/base/signals"
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/cluster/process"
 	"maelraft/internal/bench/figures"
@@ -80,7 +79,7 @@ type virtualCommand func(context.Context, *terminal.Printer, *virtualSummary) er
 
 // run runs a command, prints its verdict, and returns what ends the process.
 func (o virtualOutput) run(command virtualCommand) error {
-	ctx, stop := signals.Attended()
+	ctx, stop := cli.AttendedContext()
 	defer stop()
 	text := os.Stdout
 	if o.JSON {

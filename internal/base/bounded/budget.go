@@ -8,8 +8,6 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
-
-	"maelraft/internal/base/fair"
 )
 
 const (
@@ -52,7 +50,7 @@ type lane struct {
 	loweredAt time.Time
 	used      int
 	waiting   int
-	waiters   fair.Queue[*waiter]
+	waiters   fairQueue[*waiter]
 }
 
 type waiter struct {
@@ -65,7 +63,7 @@ type waiter struct {
 func NewBudget(limit int) *Budget {
 	b := &Budget{limit: limit}
 	for i := range b.lanes {
-		b.lanes[i] = lane{limit: limit, waiters: fair.Queue[*waiter]{Smallest: 2 * MinCharge}}
+		b.lanes[i] = lane{limit: limit, waiters: fairQueue[*waiter]{Smallest: 2 * MinCharge}}
 	}
 	b.lanes[largeLane].waiters.Smallest = Small
 	return b

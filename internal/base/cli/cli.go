@@ -3,7 +3,6 @@
 package cli
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -16,7 +15,6 @@ import (
 	"github.com/alecthomas/kong"
 
 	"maelraft/internal/base/printable"
-	"maelraft/internal/base/signals"
 	"maelraft/internal/base/suggest"
 	"maelraft/internal/base/version"
 )
@@ -124,10 +122,6 @@ func Exit(name string, err error) {
 func ErrorText(err error) string {
 	return strings.ReplaceAll(printable.Lines(err.Error()), "\n", "\n  ")
 }
-
-// SignalContext returns a context that ends at SIGINT or SIGTERM. A second signal ends the process,
-// unless it follows within half a second.
-func SignalContext() (context.Context, context.CancelFunc) { return signals.Interrupt() }
 
 // missingValue matches kong's errors for a flag without a value at the end of the command line.
 var missingValue = regexp.MustCompile(

@@ -1,4 +1,4 @@
-package signals
+package cli
 
 import (
 	"context"

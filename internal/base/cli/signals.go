@@ -1,5 +1,4 @@
-// Package signals turns the signals that end a command into the end of a context.
-package signals
+package cli
 
 import (
 	"context"
@@ -15,8 +14,8 @@ import (
 // its child and then their group, and wrappers such as npm forward the terminal's own SIGINT.
 const duplicateWindow = 500 * time.Millisecond
 
-// Interrupt returns a context that ends at SIGINT or SIGTERM. A second signal ends the process.
-func Interrupt() (context.Context, context.CancelFunc) {
+// SignalContext returns a context that ends at SIGINT or SIGTERM. A second signal ends the process.
+func SignalContext() (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancelCause(context.Background())
 	received := make(chan os.Signal, 1)
 	signal.Notify(received, os.Interrupt, syscall.SIGTERM)
@@ -37,11 +36,11 @@ func catch(ctx context.Context, received <-chan os.Signal, cancel context.Cancel
 	}
 }
 
-// Attended is Interrupt for a command that has results to store when its user has left. The context
-// also ends when the terminal closes, or when a write finds that stdout or stderr has no reader.
-// Neither ends the process from then on, because both repeat until it exits.
-func Attended() (context.Context, context.CancelFunc) {
-	interrupt, stop := Interrupt()
+// AttendedContext is SignalContext for a command that has results to store when its user has left.
+// The context also ends when the terminal closes, or when a write finds that stdout or stderr has
+// no reader. Neither ends the process from then on, because both repeat until it exits.
+func AttendedContext() (context.Context, context.CancelFunc) {
+	interrupt, stop := SignalContext()
 	ctx, cancel := context.WithCancelCause(interrupt)
 	hangups, brokenPipes := make(chan os.Signal, 1), make(chan os.Signal, 1)
 	if !signal.Ignored(syscall.SIGHUP) { // by nohup
