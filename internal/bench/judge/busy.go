@@ -6,7 +6,6 @@ import (
 
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/cluster/process"
-	"maelraft/internal/bench/judge/observe"
 	"maelraft/internal/bench/result"
 	"maelraft/internal/bench/result/subject"
 )
@@ -29,7 +28,7 @@ const heavyTraffic, heavyTrafficPerClient = 20_000, 100
 
 // busyReason returns the reason for a verdict that is unknown because of starvation, or "".
 func (e *Evidence) busyReason() string {
-	starved := e.Gauge.Starvation(observe.Starting, observe.Loading, observe.Finishing)
+	starved := e.Gauge.Starvation(Starting, Loading, Finishing)
 	if starved == "" {
 		return ""
 	}
@@ -44,16 +43,16 @@ func (e *Evidence) busyReason() string {
 
 // StarvedIn reports whether starvation may have delayed the nodes in a phase. A starved load also
 // affects the end of the test, unless the nodes had time to settle.
-func (e *Evidence) StarvedIn(p observe.Phase) bool {
+func (e *Evidence) StarvedIn(p Phase) bool {
 	if e.Gauge.Starvation(p) != "" {
 		return true
 	}
 	settled := e.Finals != nil && e.Test.Load.Settle > 0
-	return p == observe.Finishing && !settled && e.StarvedIn(observe.Loading)
+	return p == Finishing && !settled && e.StarvedIn(Loading)
 }
 
 // lackedTimeIn reports whether a phase was cut short or starved.
-func (e *Evidence) lackedTimeIn(p observe.Phase) bool {
+func (e *Evidence) lackedTimeIn(p Phase) bool {
 	return e.Stopped || (!e.Test.Rules.IgnoresStarvation && e.StarvedIn(p))
 }
 
@@ -65,9 +64,9 @@ func (e *Evidence) lackedTimeFor(c cause) bool {
 	case e.stored.Run != nil:
 		return e.stored.Run.Excused // the run does not record in which phase
 	case c.timing == loadInTime:
-		return e.lackedTimeIn(observe.Loading)
+		return e.lackedTimeIn(Loading)
 	}
-	return e.lackedTimeIn(observe.Finishing)
+	return e.lackedTimeIn(Finishing)
 }
 
 // mayBeStarvation reports whether starvation may have caused the error that ended the test.

@@ -10,7 +10,6 @@ import (
 	"maelraft/internal/bench/checker/counters"
 	"maelraft/internal/bench/checker/isolation"
 	"maelraft/internal/bench/checker/sets"
-	"maelraft/internal/bench/judge/observe"
 	"maelraft/internal/bench/result"
 	"maelraft/internal/bench/result/subject"
 	"maelraft/internal/bench/summary"
@@ -35,7 +34,7 @@ func checkVerdicts(t *testing.T, cases map[string]ruleCase) {
 }
 
 var (
-	starvedLoad, starvedEnd = starved(observe.Loading), starved(observe.Finishing)
+	starvedLoad, starvedEnd = starved(Loading), starved(Finishing)
 	errBroken               = errors.New("the pipe is broken")
 )
 
@@ -54,7 +53,7 @@ func TestLackOfTimeExcusesOnlyWhatRestsOnIt(t *testing.T) {
 	checkVerdicts(t, map[string]ruleCase{
 		"a valid test":      {evidenceOf("read", starvedLoad), ""},
 		"an idle machine":   {evidenceOf("read", loses), lost},
-		"a starved start":   {evidenceOf("read", loses, starved(observe.Starting)), lost},
+		"a starved start":   {evidenceOf("read", loses, starved(Starting)), lost},
 		"a starved end":     {evidenceOf("read", loses, starvedEnd), strictlyBusy + excused},
 		"Maelstrom's rules": {evidenceOf("read", loses, starvedEnd, ignoring), lost},
 		"no time to settle": {

@@ -10,7 +10,6 @@ import (
 	"maelraft/internal/bench/cluster/protocol"
 	"maelraft/internal/bench/figures"
 	"maelraft/internal/bench/history"
-	"maelraft/internal/bench/judge/observe"
 	"maelraft/internal/bench/options/spec"
 	"maelraft/internal/bench/raft/raftcheck"
 	"maelraft/internal/bench/result"
@@ -24,8 +23,8 @@ type Evidence struct {
 	History *history.History
 	Facts   *figures.Facts // the raw data of the load
 
-	Gauge       observe.Gauge
-	Violations  observe.ViolationLog
+	Gauge       Gauge
+	Violations  ViolationLog
 	Missed      []MissedFault
 	End         time.Duration // when the last operation of the load had ended
 	Saturated   bool          // the CPUs were saturated during the load

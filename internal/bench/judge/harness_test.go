@@ -14,7 +14,6 @@ import (
 	"maelraft/internal/bench/faults"
 	"maelraft/internal/bench/figures"
 	"maelraft/internal/bench/history"
-	"maelraft/internal/bench/judge/observe"
 	"maelraft/internal/bench/raft/scenario"
 	"maelraft/internal/bench/result"
 	"maelraft/internal/bench/result/wording"
@@ -137,7 +136,7 @@ func isolated(e *Evidence) {
 }
 
 // starved starves one phase, which is then the last one.
-func starved(p observe.Phase) edit {
+func starved(p Phase) edit {
 	return func(e *Evidence) {
 		e.Gauge.Measure = func() func() clock.Strain {
 			strain := clock.Strain{Elapsed: time.Hour, Paused: time.Hour}

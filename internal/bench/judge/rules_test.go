@@ -14,7 +14,6 @@ import (
 	"maelraft/internal/bench/checker/sets"
 	"maelraft/internal/bench/cluster/network"
 	"maelraft/internal/bench/history"
-	"maelraft/internal/bench/judge/observe"
 	"maelraft/internal/bench/result"
 	"maelraft/internal/bench/workload"
 	"maelraft/maelstrom/transport"
@@ -198,7 +197,7 @@ func TestMuteNode(t *testing.T) {
 		"safety only":    {evidenceOf(silent, safetyOnly), ""},
 		"no idle time":   {evidenceOf(silent, saturated), "mute-node valid/unknown #1"},
 		"starved": {
-			evidenceOf(silent, starved(observe.Loading)),
+			evidenceOf(silent, starved(Loading)),
 			"mute-node valid/invalid #1",
 		},
 	})

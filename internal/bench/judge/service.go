@@ -7,7 +7,6 @@ import (
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/figures"
 	"maelraft/internal/bench/history"
-	"maelraft/internal/bench/judge/observe"
 	"maelraft/internal/bench/result/subject"
 )
 
@@ -81,7 +80,7 @@ func muteNode(e *Evidence) []cause {
 	switch {
 	case e.isMuteAViolation():
 		c = forStrict(subject.OfViolation(mute), checker.Invalid, mute.Error())
-	case e.StarvedIn(observe.Loading):
+	case e.StarvedIn(Loading):
 		c = forStrict(about, checker.Invalid, text)
 		c.timing = loadInTime
 	default:
@@ -97,7 +96,7 @@ func muteNode(e *Evidence) []cause {
 
 // isMuteAViolation reports whether a node was mute although the machine had time for it.
 func (e *Evidence) isMuteAViolation() bool {
-	return e.mute != nil && !e.StarvedIn(observe.Loading) && !e.Saturated
+	return e.mute != nil && !e.StarvedIn(Loading) && !e.Saturated
 }
 
 func notOK(ops []*history.Op) []*history.Op {

@@ -11,7 +11,7 @@ import (
 	"maelraft/internal/bench/cluster/network"
 	"maelraft/internal/bench/faults"
 	"maelraft/internal/bench/history"
-	"maelraft/internal/bench/judge/observe"
+	"maelraft/internal/bench/judge"
 	"maelraft/internal/bench/terminal"
 	"maelraft/internal/bench/workload"
 	"maelraft/internal/bench/workload/linkv"
@@ -55,7 +55,7 @@ func (t *loadTarget) mayRecover(since *history.Op) bool {
 	if t.remote != nil { // a running cluster can have faults that the bench cannot see
 		return true
 	}
-	return t.evidence.StarvedIn(observe.Loading) || t.hasRepliedLate(since.Node) ||
+	return t.evidence.StarvedIn(judge.Loading) || t.hasRepliedLate(since.Node) ||
 		t.faultExplains(since)
 }
 
@@ -113,7 +113,7 @@ func (b *bench) drive(ctx context.Context) error {
 	}
 	side, stop := context.WithCancel(ctx)
 	saturated := b.busy()
-	b.evidence.Gauge.Start(observe.Loading)
+	b.evidence.Gauge.Start(judge.Loading)
 	defer b.evidence.Gauge.Stop()
 	var wg sync.WaitGroup
 	b.startNemesis(ctx, side, &wg)
@@ -126,7 +126,7 @@ func (b *bench) drive(ctx context.Context) error {
 	for id := range before {
 		b.processor[id] -= before[id]
 	}
-	b.evidence.Gauge.Start(observe.Finishing)
+	b.evidence.Gauge.Start(judge.Finishing)
 	stop()
 	wg.Wait()
 	if err == nil {

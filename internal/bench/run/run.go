@@ -19,7 +19,6 @@ import (
 	"maelraft/internal/bench/faults"
 	"maelraft/internal/bench/history"
 	"maelraft/internal/bench/judge"
-	"maelraft/internal/bench/judge/observe"
 	"maelraft/internal/bench/options/spec"
 	"maelraft/internal/bench/raft/raftmsg"
 	"maelraft/internal/bench/raft/scenario"
@@ -141,7 +140,7 @@ func (b *bench) run(ctx context.Context) (_ store.Result, err error) {
 	b.board = &members.Board{Now: b.recorder.Now}
 	b.fail, b.starved = fail, b.busy()
 	b.watch = clock.NewWatch(inner, func(d time.Duration) { b.recorder.Note("standstill", d, nil) })
-	b.evidence.Gauge.Start(observe.Starting)
+	b.evidence.Gauge.Start(judge.Starting)
 	err = b.test(inner)
 	b.evidence.Gauge.Stop()
 	b.watch.Stop()

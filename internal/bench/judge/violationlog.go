@@ -1,4 +1,4 @@
-package observe
+package judge
 
 import (
 	"cmp"

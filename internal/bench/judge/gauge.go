@@ -1,6 +1,4 @@
-// Package observe collects two parts of a test's evidence while its nodes run: the strain on the
-// machine, and the violations of the protocol. Package judge decides what they mean.
-package observe
+package judge
 
 import (
 	"cmp"
