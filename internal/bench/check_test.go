@@ -131,7 +131,7 @@ func TestCheckReports(t *testing.T) {
 		},
 		{
 			"models unknown",
-			CheckOptions{Files: []string{"workload/rwregister/testdata/txn-rw-register-parrot.edn.gz"}},
+			CheckOptions{Files: []string{"workload/txn/testdata/txn-rw-register-parrot.edn.gz"}},
 			exit.Invalid, terminal.LineInvalid,
 			[]string{"Note: transactions are checked against strict-serializable because"},
 		},

@@ -15,8 +15,6 @@ import (
 	"maelraft/internal/bench/workload/gset"
 	"maelraft/internal/bench/workload/kafka"
 	"maelraft/internal/bench/workload/linkv"
-	"maelraft/internal/bench/workload/listappend"
-	"maelraft/internal/bench/workload/rwregister"
 	"maelraft/internal/bench/workload/txn"
 	"maelraft/internal/bench/workload/uniqueids"
 	"maelraft/maelstrom/transport"
@@ -117,9 +115,9 @@ func (o Request) newWorkload(threads int) workload.Workload {
 		}
 		return w
 	case "txn-list-append":
-		return o.withFinals(listappend.New(o.transactions()))
+		return o.withFinals(txn.ListAppend(o.transactions()))
 	case "txn-rw-register":
-		return o.withFinals(rwregister.New(o.transactions()))
+		return o.withFinals(txn.RWRegister(o.transactions()))
 	case "unique-ids":
 		return uniqueids.New()
 	}

@@ -10,10 +10,9 @@ import (
 	"maelraft/internal/bench/checker/isolation"
 )
 
-// Meanings completes a workload's explanations of anomalies. It adds the process and realtime
-// variants of each cycle, and appends to each explanation the weakest models that forbid the
-// anomaly.
-func Meanings(own map[string]string) map[string]string {
+// completeMeanings adds to a workload's explanations of anomalies the process and realtime variants
+// of each cycle, and appends to each explanation the weakest models that forbid the anomaly.
+func completeMeanings(own map[string]string) map[string]string {
 	all := maps.Clone(own)
 	for _, name := range []string{
 		isolation.DirtyWrite, isolation.CircularFlow,

@@ -1,6 +1,5 @@
-// Package txn holds what the txn-list-append and txn-rw-register workloads share: the request, the
-// generator of transactions, and the check of the final state. This package is for maelraft's own
-// use.
+// Package txn has the txn-list-append and txn-rw-register workloads. They share the request, the
+// generator of transactions, and the check of the final state.
 package txn
 
 import (
@@ -41,9 +40,7 @@ type Workload struct {
 	meanings map[string]string
 }
 
-// New returns a workload that writes with isolation.Append or isolation.Write, and explains
-// anomalies with the given meanings.
-func New(o Options, write string, meanings map[string]string) *Workload {
+func newWorkload(o Options, write string, meanings map[string]string) *Workload {
 	return &Workload{o, write, workload.NewKeys(o.Keys, o.WritesPerKey), meanings}
 }
 

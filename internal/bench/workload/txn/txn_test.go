@@ -10,8 +10,6 @@ import (
 	"maelraft/internal/bench/cluster/load"
 	"maelraft/internal/bench/workload"
 	"maelraft/internal/bench/workload/benchtest"
-	"maelraft/internal/bench/workload/listappend"
-	"maelraft/internal/bench/workload/rwregister"
 	"maelraft/internal/bench/workload/txn"
 	"maelraft/internal/short"
 )
@@ -29,9 +27,9 @@ func withModel(m isolation.Model, registers bool, writesPerKey int) func([]strin
 		o := txn.Defaults()
 		o.Models, o.WritesPerKey = []isolation.Model{m}, writesPerKey
 		if registers {
-			return rwregister.New(o)
+			return txn.RWRegister(o)
 		}
-		return listappend.New(o)
+		return txn.ListAppend(o)
 	}
 }
 

@@ -1,18 +1,14 @@
-// Package rwregister is the txn-rw-register workload: transactions read and write registers. A
-// register shows only its last write, so the order of most writes is unknown. The final reads add
-// evidence: the last writes to different keys must agree on one order of transactions.
-package rwregister
+package txn
 
-import (
-	"maelraft/internal/bench/checker/isolation"
-	"maelraft/internal/bench/workload/txn"
-)
+import "maelraft/internal/bench/checker/isolation"
 
-// New returns the workload.
-func New(o txn.Options) *txn.Workload { return txn.New(o, isolation.Write, meanings) }
+// RWRegister returns the workload whose transactions read and write registers. A register shows
+// only its last write, so the order of most writes is unknown. The final reads add evidence: the
+// last writes to different keys must agree on one order of transactions.
+func RWRegister(o Options) *Workload { return newWorkload(o, isolation.Write, registerMeanings) }
 
-// meanings defines each anomaly.
-var meanings = txn.Meanings(map[string]string{
+// registerMeanings defines each anomaly.
+var registerMeanings = completeMeanings(map[string]string{
 	isolation.DirtyWrite: "The writes of two transactions are interleaved: one transaction won " +
 		"in one key, and the other in another.",
 	isolation.CyclicVersions: "The versions of a key form a cycle.",
@@ -33,5 +29,5 @@ var meanings = txn.Meanings(map[string]string{
 	isolation.LostUpdate: "Two transactions read the same value and both overwrote it.",
 	isolation.Phantom:    "A register has a value that no transaction wrote.",
 
-	txn.LostWrite: "A write was acknowledged, but the key is empty on every node at the end.",
+	LostWrite: "A write was acknowledged, but the key is empty on every node at the end.",
 })

@@ -1,4 +1,4 @@
-package rwregister_test
+package txn_test
 
 import (
 	"testing"
@@ -7,15 +7,14 @@ import (
 	"maelraft/internal/bench/checker/isolation"
 	"maelraft/internal/bench/workload"
 	"maelraft/internal/bench/workload/benchtest"
-	"maelraft/internal/bench/workload/rwregister"
 	"maelraft/internal/bench/workload/txn"
 )
 
-func TestOfficialHistories(t *testing.T) {
+func TestOfficialHistoriesOfRegisters(t *testing.T) {
 	t.Parallel()
 	o := txn.Defaults()
 	o.Models = []isolation.Model{isolation.ReadCommitted}
-	create := func([]string) workload.Workload { return rwregister.New(o) }
+	create := func([]string) workload.Workload { return txn.RWRegister(o) }
 	benchtest.Agree(t, create, []benchtest.Official{
 		{File: "txn-rw-register-gossip.edn.gz", Verdict: checker.Valid},
 		{

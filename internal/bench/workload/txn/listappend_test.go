@@ -1,4 +1,4 @@
-package listappend_test
+package txn_test
 
 import (
 	"testing"
@@ -7,13 +7,12 @@ import (
 	"maelraft/internal/bench/checker/isolation"
 	"maelraft/internal/bench/workload"
 	"maelraft/internal/bench/workload/benchtest"
-	"maelraft/internal/bench/workload/listappend"
 	"maelraft/internal/bench/workload/txn"
 )
 
-func TestOfficialHistories(t *testing.T) {
+func TestOfficialHistoriesOfLists(t *testing.T) {
 	t.Parallel()
-	create := func([]string) workload.Workload { return listappend.New(txn.Defaults()) }
+	create := func([]string) workload.Workload { return txn.ListAppend(txn.Defaults()) }
 	benchtest.Agree(t, create, []benchtest.Official{
 		{File: "txn-list-append-right.edn.gz", Verdict: checker.Valid},
 		{

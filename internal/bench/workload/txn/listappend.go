@@ -1,17 +1,13 @@
-// Package listappend is the txn-list-append workload: transactions read lists and append to them. A
-// list records the order of its appends, so a few reads reveal much of the order of transactions.
-package listappend
+package txn
 
-import (
-	"maelraft/internal/bench/checker/isolation"
-	"maelraft/internal/bench/workload/txn"
-)
+import "maelraft/internal/bench/checker/isolation"
 
-// New returns the workload.
-func New(o txn.Options) *txn.Workload { return txn.New(o, isolation.Append, meanings) }
+// ListAppend returns the workload whose transactions read lists and append to them. A list records
+// the order of its appends, so a few reads reveal much of the order of transactions.
+func ListAppend(o Options) *Workload { return newWorkload(o, isolation.Append, listMeanings) }
 
-// meanings defines each anomaly.
-var meanings = txn.Meanings(map[string]string{
+// listMeanings defines each anomaly.
+var listMeanings = completeMeanings(map[string]string{
 	isolation.DirtyWrite: "The appends of two transactions are interleaved: one transaction " +
 		"comes first in one key, and the other in another.",
 	isolation.CircularFlow: "These transactions form a cycle in which each saw or followed an " +
@@ -37,5 +33,5 @@ var meanings = txn.Meanings(map[string]string{
 		"before it.",
 	isolation.Phantom: "A list has an element that no transaction appended.",
 
-	txn.LostWrite: "An append was acknowledged, but no node has it at the end.",
+	LostWrite: "An append was acknowledged, but no node has it at the end.",
 })
