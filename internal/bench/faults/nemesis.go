@@ -54,9 +54,8 @@ type Phase struct {
 	Severe bool
 	// SevereLinks has the links that make the phase Severe.
 	SevereLinks network.Grudge
-	// Links has the links that a planned slow or loss names. LinkFaults describes those faults.
-	Links      network.Grudge
-	LinkFaults []string
+	// Links has the links that a planned slow or loss names.
+	Links network.Grudge
 	// Held is for how long a node's sync was held before the power cut that began the phase.
 	Held time.Duration
 
@@ -265,7 +264,7 @@ func (n *Nemesis) change(event string, e *episode, hit []string, leader string) 
 	p.Grudge = p.Grudge.Without(slices.Concat(p.Down, p.Paused), n.Nodes)
 	p.Include(w, n.Nodes)
 	p.Include(n.slowDisksAsWeather(), n.Nodes)
-	p.Links, p.LinkFaults = n.linkFaults()
+	p.Links = n.namedLinks()
 	p.At = n.Recorder.Note(event, struct {
 		Kind   string              `json:"kind"`
 		Nodes  []string            `json:"nodes,omitempty"`

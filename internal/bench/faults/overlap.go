@@ -55,20 +55,14 @@ func (p *Phase) Include(w network.Weather, nodes []string) {
 	p.SevereLinks = p.SevereLinks.Union(severe)
 }
 
-// linkFaults returns Phase.Links and Phase.LinkFaults.
-func (n *Nemesis) linkFaults() (links network.Grudge, texts []string) {
+// namedLinks returns Phase.Links.
+func (n *Nemesis) namedLinks() (links network.Grudge) {
 	for _, e := range n.active {
-		if len(e.Links) == 0 {
-			continue
+		if len(e.Links) > 0 {
+			links = links.Union(e.Links)
 		}
-		what := "slow links "
-		if e.Fault == Loss {
-			what = "lossy links "
-		}
-		links = links.Union(e.Links)
-		texts = append(texts, what+nameLinks(e.resolved, ""))
 	}
-	return links, texts
+	return links
 }
 
 // sharesLink reports whether another fault of the same name affects one of the episode's Links.
