@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"maelraft/internal/bench/cluster/network"
@@ -217,7 +218,7 @@ var playerModules = []string{
 
 // playerScript joins the player's modules into one, because a page that is a single file cannot
 // import others. The modules' top-level names must therefore be unique.
-func playerScript() (string, error) {
+var playerScript = sync.OnceValues(func() (string, error) {
 	var paths []string
 	for _, name := range playerModules {
 		paths = append(paths, "player/"+name+".js")
@@ -225,4 +226,4 @@ func playerScript() (string, error) {
 	script, err := joinFiles(paths...)
 	imports := regexp.MustCompile(`\n(import [^;]*;|/\*\* @import .*)`)
 	return imports.ReplaceAllString(script, ""), err
-}
+})
