@@ -22,7 +22,7 @@ import (
 	"maelraft/internal/bench/terminal"
 )
 
-// CheckOptions are the flags of maelraft check. The scripts cannot import package check.
+// CheckOptions are the flags of maelraft check.
 type CheckOptions = check.Options
 
 // CheckResult is the outcome of a check. Its verdicts are the worst of those

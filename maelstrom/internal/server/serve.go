@@ -32,12 +32,12 @@ type Own struct {
 	Founders []string
 	// Member is the ID in Raft that the node's data records, or "" if it has no data yet.
 	Member string
-	// Metrics has the node's metrics. The transport adds its own, and serves them all.
+	// Metrics has the node's metrics. The server adds its own, and serves them all.
 	Metrics *prometheus.Registry
 	// MetricsAddr is the node argument --metrics-addr, which applies unless Options has its own.
 	MetricsAddr string
 
-	// Start starts the node, which the transport then calls directly. Only RunServer can set it.
+	// Start starts the node, which the server then calls directly. Only RunServer can set it.
 	Start backend.Starter
 	// Lock locks the node's directory until Serve has returned, and reports whether it has a log.
 	// Serve calls it before it changes anything there. It may be nil.
