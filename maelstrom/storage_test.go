@@ -33,7 +33,9 @@ func TestWritesSurviveARestart(t *testing.T) {
 		t.Errorf("answered %q, %v", answers, err)
 	}
 	var out strings.Builder
-	if err := (operator.Inspection{Dir: o.DataDir, Entries: true}).Write(&out); err != nil || !strings.Contains(out.String(), `"key":"x","value":[1]`) {
+	inspection := operator.Inspection{Dir: o.DataDir, Entries: true}
+	if err := inspection.Write(&out); err != nil ||
+		!strings.Contains(out.String(), `"key":"x","value":[1]`) {
 		t.Errorf("inspected: %v\n%s", err, out.String())
 	}
 }

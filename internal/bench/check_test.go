@@ -100,7 +100,9 @@ func TestCheckReports(t *testing.T) {
 		{"valid", CheckOptions{Files: []string{valid}}, exit.Valid, terminal.LineValid, []string{
 			valid + ": 2 operations\n", "Checker: no anomalies found\n", "Verdict: valid\n",
 		}},
-		{"strictly invalid", CheckOptions{Files: []string{lie}}, exit.Invalid, terminal.LineInvalid, []string{
+		{"strictly invalid", CheckOptions{
+			Files: []string{lie},
+		}, exit.Invalid, terminal.LineInvalid, []string{
 			"key-does-not-exist 1", "no anomalies found by Maelstrom's rules, anomalies found by the strict rules\n", "read: no such key",
 			"Not valid: not-linearizable (1)",
 		}},
@@ -120,9 +122,8 @@ func TestCheckReports(t *testing.T) {
 			"Checker: no anomalies found\n", "no cas operation succeeded (1 tried)",
 		}},
 		{
-			"nothing", CheckOptions{Files: []string{empty}}, exit.Unknown, terminal.LineUnknown, []string{
-				"no operation was issued",
-			},
+			"nothing", CheckOptions{Files: []string{empty}}, exit.Unknown, terminal.LineUnknown,
+			[]string{"no operation was issued"},
 		},
 		{
 			"the worst counts", CheckOptions{
