@@ -5,10 +5,13 @@ import (
 	"testing"
 	"time"
 
+	"maelraft/internal/short"
 	"maelraft/raft"
 	"maelraft/raft/core"
 	"maelraft/raft/driver"
 )
+
+const exceedsBase = "it puts more than baseInFlight messages in flight"
 
 // settledCluster returns three nodes, of which n1 leads.
 func settledCluster(t *testing.T, settings raft.Settings) *Cluster[int, int] {
@@ -22,6 +25,7 @@ func settledCluster(t *testing.T, settings raft.Settings) *Cluster[int, int] {
 
 // Each reply to the leader causes another request here, so duplicates multiply.
 func TestStormFailsTheRun(t *testing.T) {
+	short.Skip(t, exceedsBase)
 	c := settledCluster(t, raft.Settings{})
 	c.Network.Duplicate = 0.2
 	c.OnSend = func(m raft.Message) {
@@ -38,6 +42,7 @@ func TestStormFailsTheRun(t *testing.T) {
 }
 
 func TestHeavyLoadIsNoStorm(t *testing.T) {
+	short.Skip(t, exceedsBase)
 	c := settledCluster(t, raft.Settings{NoThrift: true})
 	c.Slow("n3", Slowness{Delay: time.Minute})
 	for range 25 {
@@ -53,6 +58,7 @@ func TestHeavyLoadIsNoStorm(t *testing.T) {
 }
 
 func TestQueuedHeartbeatsAreNoStorm(t *testing.T) {
+	short.Skip(t, exceedsBase)
 	c := settledCluster(t, raft.Settings{Heartbeat: time.Millisecond})
 	c.Network.Duplicate = 1
 	c.Slow("n3", Slowness{Bandwidth: 100})

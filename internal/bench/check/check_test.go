@@ -9,6 +9,7 @@ import (
 
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/options"
+	"maelraft/internal/short"
 )
 
 // checkText checks a history, and counts the bytes that this allocates.
@@ -31,6 +32,7 @@ func checkText(t *testing.T, history []byte) (r Result, allocated uint64) {
 // Allocations stand for the CPU time, because they do not depend on the machine. The count is that
 // of the process, so no test of this package may be parallel.
 func TestWorkGrowsWithTheHistory(t *testing.T) {
+	short.Skip(t, "it checks a long history for each workload and bug")
 	const operations, faults, mostGrowth = 120, 30, 12
 	verdicts := map[bug]checker.Verdict{noBug: checker.Valid, stale: checker.Invalid}
 	for i, workload := range options.Workloads {

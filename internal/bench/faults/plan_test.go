@@ -15,6 +15,7 @@ import (
 	"maelraft/internal/bench/faults/disk"
 	"maelraft/internal/bench/faults/faultplan"
 	"maelraft/internal/bench/history"
+	"maelraft/internal/short"
 )
 
 const planLimit = 4 * time.Second
@@ -70,7 +71,7 @@ func TestStoredPlanRepeatsItsRun(t *testing.T) {
 		mixes = append(mixes, []string{name})
 	}
 	for _, mix := range mixes {
-		for seed := range uint64(200) {
+		for seed := range short.Runs(uint64(200)) {
 			nodes := protocol.Names(int(1 + seed%8))
 			drawn := disturb(t, nodes, func(n *Nemesis) {
 				var wg sync.WaitGroup

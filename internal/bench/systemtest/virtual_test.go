@@ -176,6 +176,7 @@ func TestReplayShowsAStallAndItsFix(t *testing.T) {
 }
 
 func TestReplaySaysWhatItDidNotPlay(t *testing.T) {
+	short.Skip(t, "each row starts a cluster of Python nodes")
 	t.Parallel()
 	exact := secondVote[:strings.LastIndex(secondVote, ",\n")] + "]}"
 	for _, c := range []struct {

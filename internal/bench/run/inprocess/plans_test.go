@@ -79,6 +79,9 @@ func TestOwnNodeKeepsMaxOutage(t *testing.T) {
 		for rate, seconds := range map[int]int{1: 300, 30: 12} {
 			seed := first + i
 			t.Run(fmt.Sprintf("seed %d rate %d", seed, rate), func(t *testing.T) {
+				if rate == 1 {
+					short.Skip(t, "the cluster runs for five virtual minutes")
+				}
 				t.Parallel()
 				d := newDraws(seed)
 				d.nodes, d.seconds = oneOf(d, 3, 5), min(seconds/2, 60)
