@@ -122,7 +122,9 @@ func TestCheckReports(t *testing.T) {
 			"Checker: no anomalies found\n", "no cas operation succeeded (1 tried)",
 		}},
 		{
-			"nothing", CheckOptions{Files: []string{empty}}, exit.Unknown, terminal.LineUnknown,
+			"nothing",
+			CheckOptions{Files: []string{empty}},
+			exit.Unknown, terminal.LineUnknown,
 			[]string{"no operation was issued"},
 		},
 		{
