@@ -16,8 +16,8 @@ import (
 //  1. It asks the other voters for their terms and logs (recovery_poll.go), and ignores all other
 //     messages. It then moves to a term in which nothing that it has forgotten counts.
 //  2. It follows a leader, but takes no part in elections or reads, until its log has an entry of
-//     that term or a later one. If instead all voters have empty logs, the cluster is new, and it
-//     stops waiting.
+//     that term or a later one. If instead all voters have empty logs at one time, the cluster is
+//     new, and it stops waiting.
 //
 // In a new cluster, no node campaigns until all voters have stopped waiting (awaitsInitialVoters).
 
@@ -118,14 +118,17 @@ func (r *replica) advanceRecovery() {
 		}
 		r.causes.recordDecision("start of this node without data")
 		r.adoptTerm(r.ID, v.term)
-		v.poll.startRound()
+		v.poll.startPass()
 		if used := Ticket(v.poll.leader.Seq); used >= r.firstTicket {
 			r.skipForgottenTickets(used) // this leader stays, and ignores the lower ones
 		}
 	}
-	if r.mayFound() && v.poll.showsNewCluster(r.ID, v.term) {
-		r.found()
-		return
+	if r.mayFound() && v.poll.showsEmptyVoters(r.ID, v.term) {
+		if v.poll.confirmsEarlierPass(r.ID) {
+			r.found()
+			return
+		}
+		v.poll.startPass()
 	}
 	r.askVoters()
 }

@@ -13,12 +13,13 @@ import (
 
 // RecoveryRequest asks for the receiver's term and log, because the sender has an empty storage.
 type RecoveryRequest struct {
-	Nonce uint64 // differs for each start of the sender
+	Nonce uint64 // differs for each start of the sender, and for each pass of its poll
 }
 
 // RecoveryReply is the reply to a RecoveryRequest. Its Message.Term is a part of it.
 type RecoveryReply struct {
 	Nonce     uint64 // as in the request
+	Run       uint64 // differs for each start of the sender
 	LastIndex Index
 	LastTerm  Term
 	Config    Configuration // the latest in the log
@@ -33,9 +34,16 @@ type RecoveryReply struct {
 
 // poll is what a recovering node has learned since it started.
 type poll struct {
-	// These have the highest term that each node has reported: in any reply, in one without
-	// Recovering, and in one with an empty log.
-	terms, intactTerms, emptyTerms map[NodeID]Term
+	// These have the highest term that each node has reported: in any reply, and in one without
+	// Recovering.
+	terms, intactTerms map[NodeID]Term
+
+	// The requests of a pass have their own nonce, so its replies are newer than all earlier ones.
+	pass uint64
+	// These have the term and the run of each node that has reported an empty log in this pass.
+	emptyTerms       map[NodeID]Term
+	emptyRuns        map[NodeID]uint64
+	earlierEmptyRuns map[NodeID]uint64 // of the previous pass
 
 	newest RecoveryReply // the one with the most up-to-date log
 	// leader is the reply with NonVoter that has the highest term, which is leaderTerm.
@@ -48,21 +56,32 @@ type poll struct {
 
 func newPoll(own *Configuration) poll {
 	return poll{
-		terms: map[NodeID]Term{}, intactTerms: map[NodeID]Term{}, emptyTerms: map[NodeID]Term{},
+		terms: map[NodeID]Term{}, intactTerms: map[NodeID]Term{},
+		emptyTerms: map[NodeID]Term{}, emptyRuns: map[NodeID]uint64{},
 		newest: RecoveryReply{Config: *own},
 	}
 }
 
 func (p *poll) startRound() { p.asked, p.prompted = nil, nil }
 
-// record adds a reply to this start's request.
+// startPass discards the reports of empty logs, so that all voters must repeat them.
+func (p *poll) startPass() {
+	p.pass++
+	p.earlierEmptyRuns = p.emptyRuns
+	p.emptyRuns = map[NodeID]uint64{}
+	p.emptyTerms = map[NodeID]Term{}
+	p.startRound()
+}
+
+// record adds a reply to this pass's request.
 func (p *poll) record(m core.Message, reply RecoveryReply) {
 	p.terms[m.From] = max(p.terms[m.From], m.Term)
 	if !reply.Recovering {
 		p.intactTerms[m.From] = max(p.intactTerms[m.From], m.Term)
 	}
-	if reply.LastIndex == 0 {
-		p.emptyTerms[m.From] = max(p.emptyTerms[m.From], m.Term)
+	if reply.LastIndex == 0 && m.Term >= p.emptyTerms[m.From] {
+		p.emptyTerms[m.From] = m.Term
+		p.emptyRuns[m.From] = reply.Run
 	}
 	isLonger := reply.LastTerm == p.newest.LastTerm && reply.LastIndex > p.newest.LastIndex
 	if reply.LastTerm > p.newest.LastTerm || isLonger {
@@ -119,14 +138,27 @@ func (p *poll) target(self NodeID, mayFound bool) (Term, Index) {
 
 func (p *poll) hasSeenEntries() bool { return p.newest.LastIndex > 0 }
 
-// showsNewCluster reports whether the voters have no entries from before the recovery, and can get
-// none. The recovering node may have been their leader, and its entries may still be in flight. So
-// they must have reached its new term, unless all were in term 0 and so had elected no leader.
-func (p *poll) showsNewCluster(self NodeID, recoveryTerm Term) bool {
+// showsEmptyVoters reports whether each voter has reported an empty log in this pass, and can get
+// no older entry. The recovering node may have been their leader, and its entries may be in flight.
+// So they must have reached its new term, unless all were in term 0 and so had elected no leader.
+func (p *poll) showsEmptyVoters(self NodeID, recoveryTerm Term) bool {
 	if recoveryTerm == 1 {
 		return len(p.missing(self, p.emptyTerms, 0)) == 0
 	}
 	return len(p.missing(self, p.emptyTerms, recoveryTerm)) == 0
+}
+
+// confirmsEarlierPass reports whether the same runs have reported empty logs in two passes. A log
+// does not become empty during a run, so all were empty at once, when the second pass began. One
+// pass does not show that: the voters may be wiped in turn, and recover from each other.
+func (p *poll) confirmsEarlierPass(self NodeID) bool {
+	for _, id := range p.otherVoters(self) {
+		run, wasEmpty := p.earlierEmptyRuns[id]
+		if !wasEmpty || run != p.emptyRuns[id] {
+			return false
+		}
+	}
+	return true
 }
 
 // needsRecoveryReplies reports whether a recovering node needs further replies.
@@ -172,8 +204,11 @@ func (r *replica) askSender(id NodeID) {
 	}
 }
 
-// recoveryNonce is random, and differs for each run (rollback.go).
-func (r *replica) recoveryNonce() uint64 { return uint64(r.firstTicket) }
+// runNonce is random, and differs for each run (rollback.go).
+func (r *replica) runNonce() uint64 { return uint64(r.firstTicket) }
+
+// recoveryNonce identifies the current pass of the poll.
+func (r *replica) recoveryNonce() uint64 { return r.runNonce() + r.recovery.poll.pass }
 
 func (r *replica) handleRecoveryRequest(m core.Message, request RecoveryRequest) {
 	if !r.isRecovering() || r.hasRecoveryTerm() {
@@ -182,7 +217,8 @@ func (r *replica) handleRecoveryRequest(m core.Message, request RecoveryRequest)
 	// The question precedes the reply, so that nodes which start together all report term 0.
 	r.askSender(m.From)
 	r.Send(m.From, RecoveryReply{
-		Nonce: request.Nonce, LastIndex: r.Log.Last(), LastTerm: r.Log.LastTerm(), Config: *r.Config,
+		Nonce: request.Nonce, Run: r.runNonce(),
+		LastIndex: r.Log.Last(), LastTerm: r.Log.LastTerm(), Config: *r.Config,
 		Recovering: r.isRecovering(), Seq: r.lastAccepted(m.From),
 		NonVoter: r.hasCommittedConfig() && !r.Config.Votes(m.From),
 	})

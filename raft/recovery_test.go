@@ -190,7 +190,71 @@ func TestClusterIsNewIfItsOnlyEntryIsWiped(t *testing.T) {
 	s.answer("n3", 2, 0, three)
 	s.answer("n3", 3, 0, three)
 	s.answerAsWiped("n1", 3)
+	s.answer("n3", 3, 0, three)
+	s.answerAsWiped("n1", 3)
 	s.wantState("with all voters empty", 3, "", "n1", "n3")
+}
+
+// answerAsEmpty has a run of a peer report an empty log.
+func (s *solo) answerAsEmpty(from NodeID, term Term, run uint64) []Message {
+	s.Helper()
+	reply := s.recoveryReply(0, three)
+	reply.Run = run
+	return s.receiveIn(term, from, reply)
+}
+
+// The voters are wiped in turn, and the node receives only their replies with empty logs.
+func TestVotersMustBeEmptyAtOneTime(t *testing.T) {
+	for _, term := range []Term{0, 3} {
+		s, _ := soloEmpty(t, three, Settings{})
+		s.answerAsEmpty("n1", term, 1)
+		s.answerAsEmpty("n3", term, 1)
+		for run := uint64(2); run <= 4; run++ {
+			s.answerAsEmpty("n1", term+1, 1)
+			sent := s.answerAsEmpty("n3", term+1, run)
+			wantSentTo[RecoveryRequest](t, "after another wipe", sent, "n1", "n3")
+			s.wantState("after another wipe", term+1, recovering)
+		}
+		s.answerAsEmpty("n1", term+1, 1)
+		s.answerAsEmpty("n3", term+1, 4)
+		s.wantState("with the same runs again", term+1, "", "n1", "n3")
+	}
+}
+
+func TestRepeatedReplyIsNoSecondPass(t *testing.T) {
+	s, _ := soloEmpty(t, "n1 n2", Settings{})
+	reply := s.recoveryReply(0, "n1 n2")
+	s.receiveIn(0, "n1", reply)
+	s.receiveIn(0, "n1", reply)
+	s.wantState("after both replies", 1, recovering, "n1")
+}
+
+func TestReplyNamesTheRun(t *testing.T) {
+	s, _ := soloEmpty(t, three, Settings{})
+	run := func() uint64 {
+		return firstSent[RecoveryReply](t, s.receiveIn(0, "n1", RecoveryRequest{Nonce: 7})).Run
+	}
+	first := run()
+	s.answer("n1", 0, 0, three)
+	s.answer("n3", 0, 0, three)
+	later := run()
+	s.disk = Saved{}
+	s.settings.Seed++
+	s.restart()
+	if wiped := run(); later != first || wiped == first {
+		t.Errorf("the run is %d, then %d, and after a wipe %d", first, later, wiped)
+	}
+}
+
+// soloFounder returns n2 after both passes have shown empty voters in term 0.
+func soloFounder(t *testing.T, voters string, settings Settings) *solo {
+	t.Helper()
+	s, _ := soloEmpty(t, voters, settings)
+	for range 2 {
+		s.answerAsWiped("n1", 0)
+		s.answerAsWiped("n3", 0)
+	}
+	return s
 }
 
 func TestRecoveryIgnoresRepliesToAnEarlierStart(t *testing.T) {
@@ -289,16 +353,15 @@ func TestRestartDoesNotEndTheRecovery(t *testing.T) {
 	}
 }
 
-func TestNewClusterIsFoundInOneRound(t *testing.T) {
-	s, _ := soloEmpty(t, "n2 n1 n3", Settings{FirstElection: time.Second})
-	s.answerAsWiped("n1", 0)
-	s.answerAsWiped("n3", 0)
+func TestNewClusterIsFoundInTwoPasses(t *testing.T) {
+	s := soloFounder(t, "n2 n1 n3", Settings{FirstElection: time.Second})
 	s.wantState("with all replies", 1, "", "n1", "n3")
 	wantSentTo[PreVoteRequest](t, "before FirstElection", s.wait(time.Second-1))
 	wantSentTo[PreVoteRequest](t, "at the first voter", s.wait(1), "n1", "n3")
 
 	s, _ = soloEmpty(t, "n1 n2", Settings{})
 	s.wait(DefaultMinElectionTimeout - 1)
+	s.answer("n1", 0, 0, "n1 n2")
 	s.answer("n1", 0, 0, "n1 n2")
 	wantSentTo[PreVoteRequest](t, "at another voter", s.wait(DefaultMinElectionTimeout-1))
 	if !s.votes() {
@@ -309,9 +372,7 @@ func TestNewClusterIsFoundInOneRound(t *testing.T) {
 // A voter that is still asking would find entries, and the others could not do without it.
 func TestFirstElectionAwaitsAllVoters(t *testing.T) {
 	for _, restarts := range []bool{false, true} {
-		s, _ := soloEmpty(t, three, Settings{})
-		s.answer("n1", 0, 0, three)
-		s.answer("n3", 0, 0, three)
+		s := soloFounder(t, three, Settings{})
 		if restarts {
 			s.restart()
 		}
@@ -322,9 +383,7 @@ func TestFirstElectionAwaitsAllVoters(t *testing.T) {
 		s.wantState("with all pre-votes", 2, "n2")
 	}
 
-	s, _ := soloEmpty(t, three, Settings{})
-	s.answer("n1", 0, 0, three)
-	s.answer("n3", 0, 0, three)
+	s := soloFounder(t, three, Settings{})
 	s.receiveIn(2, "n1", core.AppendRequest{Entries: []Entry{{Index: 1, Term: 2}}})
 	s.wantState("with an entry", 2, "")
 
@@ -356,8 +415,10 @@ func TestClusterIsNotNewWithAnEntryOrAfterARestart(t *testing.T) {
 	s.wantState("with an entry at n3", 2, recovering)
 
 	s, _ = soloEmpty(t, three, Settings{Start: Restart})
-	s.answer("n1", 0, 0, three)
-	s.answer("n3", 0, 0, three)
+	for range 2 {
+		s.answer("n1", 0, 0, three)
+		s.answer("n3", 0, 0, three)
+	}
 	s.wantState("if the node has run before", 1, recovering)
 }
 
