@@ -1,0 +1,89 @@
+// Package jsontype says whether a type has its own encoding in package encoding/json.
+package jsontype
+
+import (
+	"encoding"
+	"encoding/json"
+	jsonv2 "encoding/json/v2"
+	"reflect"
+	"slices"
+	"sync"
+
+	"maelraft/internal/optional"
+)
+
+// The methods that package json honors. It calls the first of each list that a type has.
+var (
+	encoders = []reflect.Type{
+		reflect.TypeFor[jsonv2.MarshalerTo](),
+		reflect.TypeFor[jsonv2.Marshaler](),
+		reflect.TypeFor[encoding.TextAppender](),
+		reflect.TypeFor[encoding.TextMarshaler](),
+	}
+	decoders = []reflect.Type{
+		reflect.TypeFor[jsonv2.UnmarshalerFrom](),
+		reflect.TypeFor[jsonv2.Unmarshaler](),
+		reflect.TypeFor[encoding.TextUnmarshaler](),
+	}
+)
+
+// Methods describes the encoder and the decoder of a type: the JSON or text methods, on T or *T,
+// that package json calls for its values. A method that another one takes precedence over does not
+// count. The zero Methods is that of a type that package json encodes by its kind.
+type Methods struct {
+	Encodes bool // the type has an encoder
+	Decodes bool // the type has a decoder
+
+	// IsDeclared means that the type itself declares its encoder or its decoder.
+	IsDeclared bool
+	// IsPromoted means that one of them comes from an embedded field, and ignores the other fields.
+	IsPromoted bool
+	// NeedsAddress means that the encoder has a pointer receiver. json.Marshal then skips it for a
+	// value that is not addressable, such as an element of a map.
+	NeedsAddress bool
+}
+
+// Any reports whether the type has an encoder or a decoder.
+func (m Methods) Any() bool { return m.Encodes || m.Decodes }
+
+var methodsByType sync.Map // from reflect.Type to Methods
+
+// MethodsOf returns the methods of a type, without calling them. A pointer or an interface has
+// none, because those of its value count. Neither has json.Number, whose methods only carry its
+// text.
+func MethodsOf(t reflect.Type) Methods {
+	if known, ok := methodsByType.Load(t); ok {
+		return known.(Methods)
+	}
+	methods := inspect(t)
+	methodsByType.Store(t, methods)
+	return methods
+}
+
+func inspect(t reflect.Type) Methods {
+	if t == reflect.TypeFor[json.Number]() {
+		return Methods{}
+	}
+	var m Methods
+	pointer := reflect.PointerTo(t) // it has no methods if t is a pointer or an interface
+	if i := slices.IndexFunc(encoders, pointer.Implements); i >= 0 {
+		m.Encodes = true
+		m.NeedsAddress = !t.Implements(encoders[i])
+		m.recordOrigin(t, encoders[i])
+	}
+	if i := slices.IndexFunc(decoders, pointer.Implements); i >= 0 {
+		m.Decodes = true
+		m.recordOrigin(t, decoders[i])
+	}
+	return m
+}
+
+// recordOrigin records where a type gets the only method of an interface.
+func (m *Methods) recordOrigin(t, implemented reflect.Type) {
+	field, _ := optional.PromotedFrom(t, implemented.Method(0).Name, nil)
+	if field >= 0 {
+		m.IsPromoted = true
+	} else {
+		m.IsDeclared = true
+	}
+}

@@ -1,0 +1,65 @@
+package jsontype
+
+import (
+	"encoding/json"
+	"encoding/json/jsontext"
+	"math/big"
+	"reflect"
+	"testing"
+	"time"
+)
+
+type (
+	streamed  struct{}
+	appended  struct{}
+	readOnly  struct{}
+	misshapen struct{}
+	// overriding has the text methods of a time too, which package json does not call.
+	overriding struct{ time.Time }
+	// outranked declares a method, but package json prefers that of its field.
+	outranked struct{ streamed }
+	halfOwn   struct{ time.Time }
+)
+
+func (streamed) MarshalJSONTo(*jsontext.Encoder) error      { return nil }
+func (*streamed) UnmarshalJSONFrom(*jsontext.Decoder) error { return nil }
+func (appended) AppendText(b []byte) ([]byte, error)        { return b, nil }
+func (*readOnly) UnmarshalText([]byte) error                { return nil }
+func (misshapen) MarshalText() string                       { return "" }
+func (overriding) MarshalJSON() ([]byte, error)             { return nil, nil }
+func (*overriding) UnmarshalJSON([]byte) error              { return nil }
+func (outranked) MarshalJSON() ([]byte, error)              { return nil, nil }
+func (halfOwn) MarshalJSON() ([]byte, error)                { return nil, nil }
+
+func TestMethodsOf(t *testing.T) {
+	own := Methods{Encodes: true, Decodes: true, IsDeclared: true}
+	promoted := Methods{Encodes: true, Decodes: true, IsPromoted: true}
+	for typ, want := range map[reflect.Type]Methods{
+		reflect.TypeFor[int]():                 {},
+		reflect.TypeFor[misshapen]():           {},
+		reflect.TypeFor[json.Number]():         {},
+		reflect.TypeFor[*time.Time]():          {},
+		reflect.TypeFor[json.Marshaler]():      {},
+		reflect.TypeFor[time.Time]():           own,
+		reflect.TypeFor[json.RawMessage]():     own,
+		reflect.TypeFor[streamed]():            own,
+		reflect.TypeFor[overriding]():          own,
+		reflect.TypeFor[outranked]():           promoted,
+		reflect.TypeFor[struct{ time.Time }](): promoted,
+		reflect.TypeFor[struct{ *big.Int }]():  promoted,
+
+		reflect.TypeFor[appended](): {Encodes: true, IsDeclared: true},
+		reflect.TypeFor[readOnly](): {Decodes: true, IsDeclared: true},
+		reflect.TypeFor[big.Int](): {
+			Encodes: true, Decodes: true, IsDeclared: true, NeedsAddress: true,
+		},
+		reflect.TypeFor[halfOwn](): {
+			Encodes: true, Decodes: true, IsDeclared: true, IsPromoted: true,
+		},
+	} {
+		got := MethodsOf(typ)
+		if got != want || got.Any() != (want != Methods{}) {
+			t.Errorf("%v: got %+v, want %+v", typ, got, want)
+		}
+	}
+}
