@@ -112,28 +112,3 @@ func TestOnlySmallEntriesOfTheLogAreRepeated(t *testing.T) {
 		}
 	}
 }
-
-// The stamps of release 11 are not understood. A node that needs such peers must still find a
-// timeout that suits a slow network.
-func TestSlowNetworkWithoutStamps(t *testing.T) {
-	c := newCluster(t, 3, 3, Settings{})
-	c.network = nil
-	for _, id := range c.ids {
-		c.extra[id] = 100 * time.Millisecond
-		c.start(id)
-	}
-	run := func(d time.Duration) {
-		for range d / (100 * time.Millisecond) {
-			c.run(100 * time.Millisecond) // a message takes longer
-			for i := range c.network {
-				c.network[i].Stamp = Stamp{}
-			}
-		}
-	}
-	run(10 * time.Second)
-	leader, term := c.leader(), c.nodes["n1"].Status().Term
-	run(5 * time.Second)
-	if now := c.nodes["n1"].Status().Term; leader == "" || !c.leads(leader) || now != term {
-		t.Errorf("%q has led in term %d, and %q leads in term %d", leader, term, c.leader(), now)
-	}
-}

@@ -85,10 +85,6 @@ func (p *arbitraryPacer) RecordLoss(now time.Duration)             { p.real.Reco
 func (p *arbitraryPacer) RecordCommit(now time.Duration, i uint64) { p.real.RecordCommit(now, i) }
 func (p *arbitraryPacer) MarkUnresponsive(id pace.ID)              { p.real.MarkUnresponsive(id) }
 
-func (p *arbitraryPacer) RecordUnstampedReply(now time.Duration, from pace.ID, at time.Duration) {
-	p.real.RecordUnstampedReply(now, from, at)
-}
-
 // Network is only shown in Status.
 func (p *arbitraryPacer) Network() pace.Network { return p.real.Network() }
 

@@ -32,8 +32,6 @@ type ID string
 type Pacer interface {
 	// Receive records a message that has arrived with a stamp.
 	Receive(f Facts, m Message)
-	// RecordUnstampedReply records a reply without a stamp, to a request of the given time.
-	RecordUnstampedReply(now time.Duration, from ID, askedAt time.Duration)
 	// RecordLoss records that a message has shown an earlier one to be missing.
 	RecordLoss(now time.Duration)
 	// RecordCommit records the commit index, whose growth shows the load.
