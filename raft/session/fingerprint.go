@@ -8,7 +8,7 @@ import (
 )
 
 // A machine without a digest stores the digest 0, and its snapshots must stay equal to those of
-// release 11. To notice a reused ID all the same, it hashes the JSON of the commands that it has
+// release 12. To notice a reused ID all the same, it hashes the JSON of the commands that it has
 // executed itself. A command that is not executed changes no state, whatever its status, so the
 // replicas need not agree on that.
 

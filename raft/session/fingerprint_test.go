@@ -19,7 +19,7 @@ func TestReusedIDIsNoticedWithoutADigest(t *testing.T) {
 	l.apply(command("a", 1, 0, "x"), "x#1")
 }
 
-// Release 11 stores the digest 0.
+// Release 12 stores the digest 0.
 func TestFingerprintsAreBoundedAndNotReplicated(t *testing.T) {
 	m, _ := New(&recorder{}, nil, Limits{Answers: 2})
 	earlier, _ := New(&recorder{}, func(string) uint64 { return 0 }, Limits{Answers: 2})

@@ -121,7 +121,7 @@ func (m *memory[R]) restoreHistory(like *history, encoded []byte) error {
 	}
 	m.history = newHistory(like.isTracked, like.limit)
 	r := readerOf(encoded)
-	// Release 11 copies a note from snapshot to snapshot, although the state moves on.
+	// A snapshot that release 11 has stored may have the note of an earlier state.
 	if len(encoded) == 0 || raft.Index(r.number()) != m.lastIndex() {
 		m.estimateHistory()
 		return nil

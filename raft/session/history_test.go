@@ -158,7 +158,7 @@ func TestHistoryHasTheLastNamedClients(t *testing.T) {
 	}
 }
 
-// Release 11 writes no note, or copies an old one.
+// A snapshot that release 11 has stored has no note, or that of an earlier state.
 func TestHistoryIsEstimatedWithoutACurrentNote(t *testing.T) {
 	s := newServer(t, 30)
 	s.write("bob", 1)

@@ -9,20 +9,18 @@ import (
 	"maelraft/raft"
 )
 
-// A snapshot may have a note, with what only this release needs. A replica of release 11 must be
-// able to install that snapshot and stay equal to the others, but it accepts no new form. It does
-// accept a table of format 2, looks into it only by a client's name, and omits it in CaptureAfter.
-// So the note is the name of an additional last client in that table:
+// A snapshot may have a note, with what the replicas need not agree on. Release 12 stores and
+// expects it as the name of an additional last client in a table of format 2:
 //
 //	mark      noteMark
 //	altered   their count, then each in ascending order: the index of an answer, its result's size
 //	history   the rest; see encodeHistory
 //
-// A table that is full has no room for that client. Its snapshots are as those of release 11.
+// A table that is full has no room for that client. Its snapshots have no note.
 
 const noteMark = "\x00note"
 
-// note is what a snapshot holds beyond the state of release 11.
+// note is what a snapshot holds beyond the state that the replicas share.
 type note struct {
 	altered map[raft.Index]int // the sizes of the results that their JSON misrepresents
 	history []byte

@@ -131,7 +131,7 @@ func TestAlteredResultIsForgottenAfterARestore(t *testing.T) {
 	isForgotten(t, cycle)
 }
 
-// survives also checks that the snapshot has no note, and so is that of release 11.
+// survives also checks that the snapshot has no note.
 func survives[R comparable](t *testing.T, result R) {
 	t.Helper()
 	retry, snapshot := retryAfterRestores(t, result)
