@@ -12,7 +12,7 @@ import (
 // Nearly every message has a stamp. With named fields in nanoseconds it would be half of a small
 // message, so it is an array of microseconds.
 
-// stampName is not "stamp", under which release 11 requires an object.
+// stampName is the member of a body that has the stamp.
 const stampName = "times"
 
 // maxMicroseconds is the most that a time.Duration can hold.

@@ -10,10 +10,8 @@ import (
 	"maelraft/raft/core"
 )
 
-// sampleStamp is the stamp of sampleMessages, and sampleTimes is its JSON.
+// sampleStamp is the stamp of sampleMessages.
 var sampleStamp = stampOf(1_000_000, 7, 9, 10)
-
-const sampleTimes = `"times":[1000000,7,9,10]`
 
 // stampOf returns a stamp with the given microseconds.
 func stampOf(sentAt, echo, mean, deviation time.Duration) raft.Stamp {

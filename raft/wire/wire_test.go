@@ -17,7 +17,7 @@ import (
 	"maelraft/raft/core"
 )
 
-// sampleMessages returns the messages of testdata/87d5c25.jsonl: one of every type with all
+// sampleMessages returns the messages of testdata/2a3de92e.jsonl: one of every type with all
 // optional fields, then some without any.
 func sampleMessages() (messages []raft.Message) {
 	cas := []byte(`{"client":"c5","id":9,"seen":4,"op":"cas","key":1,"from":2,"to":3}`)
@@ -56,6 +56,11 @@ func sampleMessages() (messages []raft.Message) {
 		raft.ChunkReply{Index: 5, Received: 3},
 		raft.TimeoutNow{},
 		raft.NotMember{},
+		raft.RecoveryRequest{Nonce: 6},
+		raft.RecoveryReply{
+			Nonce: 6, LastIndex: 9, LastTerm: 1, Config: members,
+			Recovering: true, NonVoter: true, Seq: 124,
+		},
 	} {
 		m := raft.Message{Message: core.Message{Term: 1, Body: body}}
 		m.Stamp = sampleStamp
@@ -74,23 +79,20 @@ func sampleMessages() (messages []raft.Message) {
 	return messages
 }
 
-// Do not regenerate the golden file: nodes of release 11 send and expect these bytes. Only the
-// stamp differs, and each side ignores that of the other.
+// Do not regenerate the golden file: nodes of release 12 send and expect these bytes.
 func TestBodiesMatchRelease(t *testing.T) {
-	const oldStamp = `"stamp":{"SentAt":1000000000,"Echo":7,"RoundTrip":{"Mean":9,"Deviation":10}}`
-	golden, err := os.ReadFile("testdata/87d5c25.jsonl")
+	golden, err := os.ReadFile("testdata/2a3de92e.jsonl")
 	lines, messages := bytes.Split(bytes.TrimSpace(golden), []byte("\n")), sampleMessages()
 	if err != nil || len(lines) != len(messages) {
 		t.Fatalf("%d lines for %d messages, %v", len(lines), len(messages), err)
 	}
-	covered := map[string]bool{"recovery": true, "recovery_ok": true} // release 11 lacks these
+	covered := map[string]bool{}
 	for i, m := range messages {
-		want := bytes.Replace(lines[i], []byte(oldStamp), []byte(sampleTimes), 1)
+		want := lines[i]
 		if got, err := AppendBody(nil, m, JSONCommands); err != nil || !bytes.Equal(got, want) {
 			t.Errorf("got  %s, %v\nwant %s", got, err, want)
 		}
-		m.Stamp = raft.Stamp{}
-		if got, err := ParseBody(lines[i]); err != nil || !reflect.DeepEqual(got, m) {
+		if got, err := ParseBody(want); err != nil || !reflect.DeepEqual(got, m) {
 			t.Errorf("got  %+v, %v\nwant %+v", got, err, m)
 		}
 		covered[formsByType[reflect.TypeOf(m.Body)].name] = true

@@ -124,7 +124,7 @@ func relay(from, to, heard, body string) string {
 
 // sampleBodies returns a Raft message of every type, all of term 1.
 func sampleBodies() map[string]map[string]any {
-	golden, err := os.ReadFile("../../../raft/wire/testdata/87d5c25.jsonl")
+	golden, err := os.ReadFile("../../../raft/wire/testdata/2a3de92e.jsonl")
 	if err != nil {
 		panic(err)
 	}
@@ -134,8 +134,6 @@ func sampleBodies() map[string]map[string]any {
 		if err := json.Unmarshal(line, &body); err != nil {
 			panic(err)
 		}
-		delete(body, "stamp") // release 11's
-		body["times"] = []any{1e6, 7.0, 9.0, 10.0}
 		if typ := body["type"].(string); all[typ] == nil {
 			all[typ] = body
 		}
