@@ -87,10 +87,7 @@ func (h *hashRequests) Ask(
 	h.waiting[key] = done
 	h.mu.Unlock()
 	context.AfterFunc(ctx, func() { h.take(key) })
-	attempt := proxy.Message{
-		Type: proxy.Type, Number: key.number, Client: h.node.cfg.ID,
-		Body: json.RawMessage(`{"type":"read","msg_id":0}`), // as release 11 sends it
-	}
+	attempt := proxy.Message{Type: proxy.Type, Number: key.number}
 	if !h.node.sendJSON(id, hashRequest{attempt, r}) {
 		h.take(key)(compare.Answer{Error: "no link from the leader"})
 	}

@@ -177,7 +177,7 @@ func TestRepliesThatAProxyRelays(t *testing.T) {
 
 // An error that is not final speaks only for its attempt, so the proxy waits for the other one.
 func TestRejectionWaitsForTheOtherAttempt(t *testing.T) {
-	const rejection = `"applied":1,"final":false,"body":{"type":"error","in_reply_to":0,"code":%d}`
+	const rejection = `"applied":1,"body":{"type":"error","in_reply_to":0,"code":%d}`
 	for late, want := range map[string]string{
 		`"applied":1,"body":{"type":"add_ok","in_reply_to":0}`: "add_ok",
 		fmt.Sprintf(rejection, 22):                             `"code":22`,
@@ -235,8 +235,7 @@ func TestProxyWithoutALink(t *testing.T) {
 	})
 }
 
-// A proxy of release 11 may take an error without the field for a final one.
-func TestMemberSaysThatAnErrorIsNotFinal(t *testing.T) {
+func TestRejectionOfAnAttemptIsNotFinal(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		replies := make(chan string, 1)
 		n := newTestNode(t, "n1", counterService(&counter{}), func(c *Config) {
@@ -253,7 +252,7 @@ func TestMemberSaysThatAnErrorIsNotFinal(t *testing.T) {
 		receive(n, "n3", `{"type":"proxy","number":1,"life":1,"patience_us":1000,"client":"c1",`+
 			`"seen":0,"body":{"msg_id":1,"type":"add","N":"no number"}}`)
 		got := <-replies
-		if !strings.Contains(got, `"code":12`) || !strings.Contains(got, `"final":false`) {
+		if !strings.Contains(got, `"code":12`) || strings.Contains(got, `"final"`) {
 			t.Errorf("got %s", got)
 		}
 	})

@@ -170,12 +170,3 @@ func TestBrowsersMayUseTheHostsOfMembers(t *testing.T) {
 		t.Error("the address in the membership is refused")
 	}
 }
-
-// Without the field, status of release 11 says that it is unknown whether the node would restart.
-func TestStatusHasAnEmptyRestartError(t *testing.T) {
-	inCluster(t, 1, nil, func(c *testCluster) {
-		if _, page := c.get("n1/status"); !strings.Contains(page, `"restart_error":""`) {
-			t.Errorf("got %s", page)
-		}
-	})
-}

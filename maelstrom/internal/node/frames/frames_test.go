@@ -80,7 +80,7 @@ func TestEveryFieldSurvivesARoundTrip(t *testing.T) {
 	}
 }
 
-// Nodes of release 11 exchange these frames with today's.
+// Nodes of release 12 exchange these frames with today's.
 func TestFormatIsStable(t *testing.T) {
 	m := raft.Message{Told: 3, Quiet: true}
 	m.Term, m.Body = 2, core.AppendRequest{PrevIndex: 65, PrevTerm: 1, Commit: 10, Entries: []raft.Entry{

@@ -53,7 +53,7 @@ type Reply struct {
 	Large     int             `json:"large,omitempty"`     // the size of the withheld reply
 	Forgotten bool            `json:"forgotten,omitempty"` // see session.Forgotten
 	Chosen    bool            `json:"chosen,omitempty"`    // see backend.Reply
-	Final     *bool           `json:"final,omitempty"`     // of an error; see request.Outcome
+	Final     bool            `json:"final,omitempty"`     // of an error; see request.Outcome
 	Body      json.RawMessage `json:"body,omitempty"`
 }
 
@@ -126,9 +126,7 @@ func (m *Member) Receive(from string, message jsonl.Object) error {
 		reply := Reply{
 			Type: TypeOK, Number: number, Run: ownRun,
 			Applied: m.node.Status().Applied, Forgotten: o.Forgotten, Chosen: o.Reply.Chosen,
-		}
-		if o.Reply.IsError() {
-			reply.Final = &o.Final // even if false: release 11 may take its absence for true
+			Final: o.Final && o.Reply.IsError(),
 		}
 		switch {
 		case o.NotServing:

@@ -32,7 +32,7 @@ const (
 )
 
 // addressesCapability says that a node stores the addresses of members, and follows them.
-// Release 11 refuses every join while a member does not say so.
+// A program of --bin does not, and checkPeer refuses it.
 const addressesCapability = "addresses"
 
 // hello is what a node says about itself in a handshake.
