@@ -8,7 +8,7 @@ import (
 )
 
 // A release is never taken off the list.
-func TestReleasesBeginWithTheFirstEleven(t *testing.T) {
+func TestReleasesBeginWithTheFirstTwelve(t *testing.T) {
 	releases, err := Releases()
 	want := []Release{
 		{1, "d6e2edc", 2, 0},
@@ -22,6 +22,7 @@ func TestReleasesBeginWithTheFirstEleven(t *testing.T) {
 		{9, "04d31660", 9, 1},
 		{10, "91403824", 9, 1},
 		{11, "ec531e22", 9, 1},
+		{12, "2a3de92e", 9, 1},
 	}
 	if err != nil || len(releases) < len(want) || !slices.Equal(releases[:len(want)], want) {
 		t.Errorf("got %#v, %v; want %#v first", releases, err, want)

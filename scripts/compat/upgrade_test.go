@@ -104,8 +104,7 @@ func (c *upgrade) join(name, program string, via *rig.Node) *rig.Node {
 	return n
 }
 
-// setLimit sends set_limit, which has its own form in the messages of release 11, and waits until
-// every node has executed it.
+// setLimit sends set_limit, and waits until every node has executed it.
 func (c *upgrade) setLimit(via *rig.Node, bytes int) {
 	c.Helper()
 	c.Must(c.Rig.Client.Retry(via.Address, rig.Request{"type": "set_limit", "bytes": bytes}).Err())
