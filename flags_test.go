@@ -92,6 +92,7 @@ var requiredArguments = map[string][]string{
 	"check": {"file"},
 	"certs": {"dir", "n1=127.0.0.1"},
 	"serve": {"--id", "n1", "--peers", "n1=127.0.0.1:4000"},
+	"wrap":  {"--data-dir", "dir", "--client", "client", "server"},
 
 	"replay":          {"file"},
 	"status":          {"127.0.0.1:4000"},
