@@ -5,7 +5,6 @@
 // Read it in this order:
 //
 //	value.go      Value: a JSON text, and equality of values
-//	canonical.go  the canonical form behind that equality
 //	command.go    Command and Result
 //	store.go      Store: the commands and the limit on its size
 //	snapshot.go   writing and reading its state as a stream

@@ -7,6 +7,8 @@ import (
 	"math"
 	"strings"
 	"unicode/utf8"
+
+	"maelraft/internal/canonical"
 )
 
 // Data of format 2, which release 1 wrote, differs in three ways:
@@ -28,7 +30,7 @@ func ParseFormat2(text []byte) (Value, error) {
 	if !utf8.Valid(text) || json.Compact(&compact, text) != nil { // Compact also limits the depth
 		return Value{}, err
 	}
-	v = Value{raw: compact.String(), canon: string(canonical(compact.Bytes()))}
+	v = Value{raw: compact.String(), canon: string(canonical.Of(compact.Bytes()))}
 	if v.raw == v.canon || len(v.raw) > longest(len(v.canon)) {
 		v.raw = v.canon
 	}
@@ -90,14 +92,10 @@ func canonicalFormat2(v Value) string {
 	if !strings.Contains(v.canon, `\`) {
 		return v.canon
 	}
-	return string((&writer{text: []byte(v.canon), format2: true}).all())
+	return string(canonical.Respelled([]byte(v.canon), longEscapes.Replace))
 }
 
 // longEscapes replaces the short escapes of control characters. It matches an escaped backslash
 // too, so that the letter after one is left alone.
 var longEscapes = strings.NewReplacer(
 	`\\`, `\\`, `\b`, `\u0008`, `\t`, `\u0009`, `\n`, `\u000a`, `\f`, `\u000c`, `\r`, `\u000d`)
-
-func appendStringFormat2(out, literal []byte) []byte {
-	return append(out, longEscapes.Replace(string(appendString(nil, literal)))...)
-}

@@ -10,6 +10,7 @@ import (
 	"math"
 	"strconv"
 
+	"maelraft/internal/canonical"
 	"maelraft/internal/capture"
 )
 
@@ -221,7 +222,7 @@ func elementEnd(text []byte) int {
 	for i := 0; i < len(text); i++ {
 		switch c := text[i]; {
 		case c == '"':
-			i = stringEnd(text, i) - 1
+			i = canonical.StringEnd(text, i) - 1
 		case depth == 0 && (c == ',' || c == ']'):
 			return i
 		case c == '[' || c == '{':

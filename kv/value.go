@@ -8,6 +8,8 @@ import (
 	"slices"
 	"unicode/utf8"
 	"unsafe"
+
+	"maelraft/internal/canonical"
 )
 
 // The limits of a value. Maelstrom's parser allows twice the depth and digits, which leaves a
@@ -41,7 +43,7 @@ var (
 // compared with Equal; == also compares the spelling.
 type Value struct {
 	raw   string // as written, without white space; canonical if that is much shorter
-	canon string // the canonical form (canonical.go); often shares memory with raw
+	canon string // the canonical form (internal/canonical); often shares memory with raw
 }
 
 // ParseValue parses exactly one JSON text (RFC 8259), which may have white space around it. For any
@@ -99,7 +101,7 @@ func newValue(text []byte, seen scanResult) (Value, error) {
 	if !seen.varied {
 		return v, nil
 	}
-	canon := canonical(text)
+	canon := canonical.Of(text)
 	if _, err := scan(canon); err != nil {
 		return Value{}, err
 	}
@@ -123,7 +125,7 @@ func textOf(b []byte) string {
 
 // longest returns the length of the longest spelling that is preserved, given the length of the
 // canonical form.
-func longest(canonical int) int { return canonical + canonical/4 + 64 }
+func longest(length int) int { return length + length/4 + 64 }
 
 // Equal reports whether v and w are the same JSON value, however they are spelled.
 func (v Value) Equal(w Value) bool { return v.canon == w.canon }
@@ -185,7 +187,7 @@ func scan(text []byte) (seen scanResult, err error) {
 	for i := 0; i < len(text); i++ {
 		switch c := text[i]; c {
 		case '"':
-			end := stringEnd(text, i)
+			end := canonical.StringEnd(text, i)
 			seen.varied = seen.varied || bytes.IndexByte(text[i:end], '\\') >= 0
 			i = end - 1
 		case '0', '1', '2', '3', '4', '5', '6', '7', '8', '9':

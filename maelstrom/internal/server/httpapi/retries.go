@@ -8,6 +8,7 @@ import (
 	official "github.com/jepsen-io/maelstrom/demo/go"
 
 	"maelraft/internal/base/jsonl"
+	"maelraft/internal/canonical"
 	"maelraft/maelstrom/internal/backend"
 )
 
@@ -56,10 +57,10 @@ func (n *namedCalls) join(key callKey, body jsonl.Object, done func(backend.Repl
 	return false
 }
 
-// isRetry reports whether a request repeats the original one. A false result is always safe: the
-// client learns that the outcome is unknown.
+// isRetry reports whether a request repeats the original one, by the rules of the built-in
+// services. A false result is always safe: the client learns that the outcome is unknown.
 func (n *namedCalls) isRetry(original, request []byte) bool {
-	return bytes.Equal(original, request) || equalJSON(original, request)
+	return bytes.Equal(original, request) || canonical.Equal(original, request)
 }
 
 // mayInclude reports whether the start of an unparsed request may be that of a retry of a call.

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"maelraft/internal/canonical"
 	"maelraft/kv"
 	"maelraft/maelstrom/internal/backend"
 )
@@ -74,7 +75,7 @@ func FuzzEqualJSON(f *testing.F) {
 		if !json.Valid(a) || !json.Valid(b) {
 			return
 		}
-		got := equalJSON(a, b)
+		got := canonical.Equal(a, b)
 		v, errA := kv.ParseValue(a)
 		w, errB := kv.ParseValue(b)
 		if errA == nil && errB == nil && got != v.Equal(w) {

@@ -1,7 +1,8 @@
-package kv
+package canonical
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 )
 
@@ -23,7 +24,7 @@ func FuzzStringEnd(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, before, rest string) {
 		text, at := []byte(before+`"`+rest), len(before)
-		if got, want := stringEnd(text, at), plainStringEnd(text, at); got != want {
+		if got, want := StringEnd(text, at), plainStringEnd(text, at); got != want {
 			t.Errorf("%q from %d: got %d, want %d", text, at, got, want)
 		}
 	})
@@ -39,5 +40,21 @@ func BenchmarkStringEnd(b *testing.B) {
 		})
 	}
 	run("plain", plainStringEnd)
-	run("fast", stringEnd)
+	run("fast", StringEnd)
+}
+
+func TestEqual(t *testing.T) {
+	exponent := strings.Repeat("7", maxComparedNumber)
+	for pair, want := range map[[2]string]bool{
+		{`{"a":1.0,"b":2}`, ` { "b":2, "a":10E-1 }`}: true,
+		{`1`, `1.0`}: false,
+		{`{`, `{`}:   false,
+		{"[1e" + exponent + "]", "[ 1e" + exponent + " ]"}: true,
+		{"1e" + exponent[2:], "1E" + exponent[2:]}:         true,
+		{"1e" + exponent, "1E" + exponent}:                 false,
+	} {
+		if got := Equal([]byte(pair[0]), []byte(pair[1])); got != want {
+			t.Errorf("%.40q: got %t", pair, got)
+		}
+	}
 }

@@ -1,8 +1,12 @@
-package kv
+// Package canonical gives all spellings of a JSON value one text. Package kv stores its keys in
+// that form, and a server recognizes a retry by it. jsontext's Canonicalize would not do: it rounds
+// large integers, and equates 1 with 1.0.
+package canonical
 
 import (
 	"bytes"
 	"cmp"
+	"encoding/json"
 	"math/big"
 	"slices"
 	"strconv"
@@ -11,7 +15,7 @@ import (
 	"unicode/utf8"
 )
 
-// canonical returns the canonical form of a compact, valid JSON text. The result is valid JSON, and
+// Of returns the canonical form of a compact, valid JSON text. The result is valid JSON, and
 // is its own canonical form:
 //
 //	object   members sorted by their canonical names, each name once: the last duplicate wins
@@ -23,8 +27,28 @@ import (
 // An integer is a number written without a decimal point or an exponent. No other number's
 // canonical form looks like one, so 1 and 1.0 differ. Exponents are never expanded, so 1e999999999
 // stays short.
-func canonical(compact []byte) []byte {
+func Of(compact []byte) []byte {
 	return (&writer{text: compact}).all()
+}
+
+// Respelled is Of with another spelling of strings. respell gets the canonical literal of each.
+func Respelled(compact []byte, respell func(literal string) string) []byte {
+	return (&writer{text: compact, respell: respell}).all()
+}
+
+// maxComparedNumber bounds the work of Equal, which grows faster than the length of an exponent.
+const maxComparedNumber = 1024
+
+// Equal reports whether two texts are valid JSON with the same canonical form. A number of more
+// than 1024 bytes equals only the same spelling.
+func Equal(a, b []byte) bool {
+	var first, second bytes.Buffer
+	if json.Compact(&first, a) != nil || json.Compact(&second, b) != nil {
+		return false
+	}
+	return bytes.Equal(
+		(&writer{text: first.Bytes(), keepsLongNumbers: true}).all(),
+		(&writer{text: second.Bytes(), keepsLongNumbers: true}).all())
 }
 
 // all returns the canonical form of the whole text.
@@ -44,13 +68,15 @@ type writer struct {
 	text    []byte
 	objects map[int]object // by the offset of the opening brace
 	out     []byte
-	format2 bool // write the canonical form of release 1
+
+	respell          func(string) string // see Respelled
+	keepsLongNumbers bool                // see Equal
 }
 
 // appendString appends the canonical form of a string literal.
 func (w *writer) appendString(out, literal []byte) []byte {
-	if w.format2 {
-		return appendStringFormat2(out, literal)
+	if w.respell != nil {
+		return append(out, w.respell(string(appendString(nil, literal)))...)
 	}
 	return appendString(out, literal)
 }
@@ -122,15 +148,21 @@ func (w *writer) write(at int) (end int) {
 		return o.end
 	}
 	end = scalarEnd(w.text, at)
-	switch scalar := w.text[at:end]; scalar[0] {
-	case '"':
-		w.out = w.appendString(w.out, scalar)
-	case 't', 'f', 'n':
-		w.out = append(w.out, scalar...)
-	default:
-		w.out = appendNumber(w.out, scalar)
-	}
+	w.out = w.appendScalar(w.out, w.text[at:end])
 	return end
+}
+
+func (w *writer) appendScalar(out, scalar []byte) []byte {
+	switch scalar[0] {
+	case '"':
+		return w.appendString(out, scalar)
+	case 't', 'f', 'n':
+		return append(out, scalar...)
+	}
+	if w.keepsLongNumbers && len(scalar) > maxComparedNumber {
+		return append(out, scalar...)
+	}
+	return appendNumber(out, scalar)
 }
 
 func (w *writer) pastComma(at int) int {
@@ -152,7 +184,7 @@ func sortMembers(members []member) []member {
 // text.
 func scalarEnd(text []byte, at int) int {
 	if text[at] == '"' {
-		return stringEnd(text, at)
+		return StringEnd(text, at)
 	}
 	for at < len(text) && text[at] != ',' && text[at] != ']' && text[at] != '}' {
 		at++
@@ -160,11 +192,11 @@ func scalarEnd(text []byte, at int) int {
 	return at
 }
 
-// stringEnd returns the offset after the closing quote of the string at an offset, or the length of
+// StringEnd returns the offset after the closing quote of the string at an offset, or the length of
 // the text if the string is unterminated. A search for the first quote is faster than a loop over
 // the bytes, but a search for each of many escaped ones is slower. BenchmarkStringEnd and
 // FuzzStringEnd compare it with the loop alone.
-func stringEnd(text []byte, at int) int {
+func StringEnd(text []byte, at int) int {
 	if length := bytes.IndexByte(text[at+1:], '"'); length >= 0 && text[at+length] != '\\' {
 		return at + length + 2
 	}
