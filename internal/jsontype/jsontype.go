@@ -1,4 +1,5 @@
-// Package jsontype says whether a type has its own encoding in package encoding/json.
+// Package jsontype says how package encoding/json treats a type: whether it has its own encoding,
+// and which members of an object it stores.
 package jsontype
 
 import (
@@ -27,6 +28,12 @@ var (
 	}
 )
 
+// The methods that package json honored before Go 1.27.
+var (
+	legacyEncoders = []reflect.Type{encoders[1], encoders[3]}
+	legacyDecoders = decoders[1:]
+)
+
 // Methods describes the encoder and the decoder of a type: the JSON or text methods, on T or *T,
 // that package json calls for its values. A method that another one takes precedence over does not
 // count. The zero Methods is that of a type that package json encodes by its kind.
@@ -38,6 +45,8 @@ type Methods struct {
 	IsDeclared bool
 	// IsPromoted means that one of them comes from an embedded field, and ignores the other fields.
 	IsPromoted bool
+	// IsEncoderPromoted is IsPromoted for the encoder alone.
+	IsEncoderPromoted bool
 	// NeedsAddress means that the encoder has a pointer receiver. json.Marshal then skips it for a
 	// value that is not addressable, such as an element of a map.
 	NeedsAddress bool
@@ -46,21 +55,34 @@ type Methods struct {
 // Any reports whether the type has an encoder or a decoder.
 func (m Methods) Any() bool { return m.Encodes || m.Decodes }
 
-var methodsByType sync.Map // from reflect.Type to Methods
+var methodsByType, legacyMethodsByType sync.Map // from reflect.Type to Methods
 
 // MethodsOf returns the methods of a type, without calling them. A pointer or an interface has
 // none, because those of its value count. Neither has json.Number, whose methods only carry its
 // text.
 func MethodsOf(t reflect.Type) Methods {
-	if known, ok := methodsByType.Load(t); ok {
-		return known.(Methods)
-	}
-	methods := inspect(t)
-	methodsByType.Store(t, methods)
-	return methods
+	return cached(&methodsByType, t, func() Methods { return inspect(t, encoders, decoders) })
 }
 
-func inspect(t reflect.Type) Methods {
+// LegacyMethodsOf is MethodsOf without the methods that Go 1.27 has added. It is only for rules
+// that decide the bytes of a snapshot, on which the replicas of all releases must agree.
+func LegacyMethodsOf(t reflect.Type) Methods {
+	return cached(&legacyMethodsByType, t, func() Methods {
+		return inspect(t, legacyEncoders, legacyDecoders)
+	})
+}
+
+// cached returns the value of a key, and computes it if the cache lacks it.
+func cached[V any](cache *sync.Map, key any, compute func() V) V {
+	known, ok := cache.Load(key)
+	if !ok {
+		known, _ = cache.LoadOrStore(key, compute())
+	}
+	value, _ := known.(V) // it is nil if V is an interface that has no value
+	return value
+}
+
+func inspect(t reflect.Type, encoders, decoders []reflect.Type) Methods {
 	if t == reflect.TypeFor[json.Number]() {
 		return Methods{}
 	}
@@ -70,6 +92,7 @@ func inspect(t reflect.Type) Methods {
 		m.Encodes = true
 		m.NeedsAddress = !t.Implements(encoders[i])
 		m.recordOrigin(t, encoders[i])
+		m.IsEncoderPromoted = m.IsPromoted
 	}
 	if i := slices.IndexFunc(decoders, pointer.Implements); i >= 0 {
 		m.Decodes = true

@@ -33,7 +33,7 @@ func (halfOwn) MarshalJSON() ([]byte, error)                { return nil, nil }
 
 func TestMethodsOf(t *testing.T) {
 	own := Methods{Encodes: true, Decodes: true, IsDeclared: true}
-	promoted := Methods{Encodes: true, Decodes: true, IsPromoted: true}
+	promoted := Methods{Encodes: true, Decodes: true, IsPromoted: true, IsEncoderPromoted: true}
 	for typ, want := range map[reflect.Type]Methods{
 		reflect.TypeFor[int]():                 {},
 		reflect.TypeFor[misshapen]():           {},
@@ -59,6 +59,19 @@ func TestMethodsOf(t *testing.T) {
 	} {
 		got := MethodsOf(typ)
 		if got != want || got.Any() != (want != Methods{}) {
+			t.Errorf("%v: got %+v, want %+v", typ, got, want)
+		}
+	}
+}
+
+func TestLegacyMethodsOf(t *testing.T) {
+	for typ, want := range map[reflect.Type]Methods{
+		reflect.TypeFor[streamed]():  {},
+		reflect.TypeFor[appended]():  {},
+		reflect.TypeFor[readOnly]():  {Decodes: true, IsDeclared: true},
+		reflect.TypeFor[outranked](): {Encodes: true, IsDeclared: true},
+	} {
+		if got := LegacyMethodsOf(typ); got != want {
 			t.Errorf("%v: got %+v, want %+v", typ, got, want)
 		}
 	}

@@ -16,13 +16,19 @@ import (
 
 // Only returns an error if a request sets a field that is neither known nor one of the protocol.
 func Only(body jsonl.Object, known ...string) error {
-	for name := range body.All {
-		if isProtocolField(name) || slices.Contains(known, name) {
-			continue
+	var unknown []string
+	last := map[string][]byte{} // of duplicates, the last one counts
+	for name, value := range body.All {
+		if !isProtocolField(name) && !slices.Contains(known, name) {
+			unknown = append(unknown, name)
+			last[name] = value
 		}
-		if !IsZero(body.Get(name)) { // of duplicates, the last one counts
+	}
+	for _, name := range unknown {
+		if value, isNew := last[name]; isNew && !IsZero(value) {
 			return unknownField(body.Type(), name)
 		}
+		delete(last, name) // a value may be large, so it is read only once
 	}
 	return nil
 }

@@ -3,6 +3,7 @@ package strict
 import (
 	"bytes"
 	"encoding/json"
+	"encoding/json/jsontext"
 	"fmt"
 	"net/netip"
 	"reflect"
@@ -86,14 +87,36 @@ type (
 		Time     time.Time
 		Address  netip.Addr
 		Own      []lenient
+		Exact    int                   `json:"exact,case:strict"`
+		Payment  *struct{ Amount int } `json:",embed"`
+		Streamed streamed
+		Open     struct {
+			ID   int
+			Rest map[string]line `json:",embed"`
+		}
+		Verbatim struct {
+			Rest jsontext.Value `json:",embed"`
+		}
 	}
+	streamed struct{ Known int }
+	// untouchable must not be decoded.
+	untouchable struct{}
 )
+
+func (*streamed) UnmarshalJSONFrom(d *jsontext.Decoder) error { return d.SkipValue() }
+
+var touched bool
+
+func (*untouchable) UnmarshalJSON([]byte) error {
+	touched = true
+	return nil
+}
 
 func (*lenient) UnmarshalJSON([]byte) error { return nil }
 
 // orders has bodies for an order, and the field that each would lose.
 var orders = map[string]string{
-	`{"type":"put","msg_id":1,"left":1,"RIGHT":1,"deep":1,"new_name":1,"-":1,"invalid":1}`: "",
+	`{"type":"put","msg_id":1,"left":1,"RIGHT":1,"deep":1,"new_name":1,"-":1,"a":1}`: "",
 
 	`{"named":{"inner":1},"shadowed":{"price":1},"won":{"price":1},"\u004ceft":1}`:   "",
 	`{"CASE":{"x":1},"raw":{"x":1},"own":[{"x":1}],"tree":[[],[[]]],"bytes":"AA=="}`: "",
@@ -102,6 +125,7 @@ var orders = map[string]string{
 
 	`{"x":0,"y":1}`:                    "y",
 	`{"client":"alice"}`:               "client",
+	`{"invalid":1}`:                    "invalid",
 	`{"both":1}`:                       "both",
 	`{"renamed":1}`:                    "renamed",
 	`{"cache":1}`:                      "cache",
@@ -113,6 +137,15 @@ var orders = map[string]string{
 	`{"byname":{"a":{"prize":1}}}`:     "byname.a.prize",
 	`{"pair":[1,2,3]}`:                 "pair[2]",
 	`{"next":{"next":{"type":"put"}}}`: "next.next.type",
+	`{"named":{"x":1}}`:                "named.x",
+
+	`{"exact":1,"AMOUNT":1,"streamed":{"x":1},"open":{"id":1,"x":{"price":1}}}`: "",
+	`{"verbatim":{"x":{"y":1}},"a":1,"EXACT":0}`:                                "",
+
+	`{"Exact":1}`:                       "Exact",
+	`{"payment":{"amount":1}}`:          "payment",
+	`{"lines":[{}],"next":{"eXact":1}}`: "next.eXact",
+	`{"open":{"x":{"prize":1}}}`:        "open.x.prize",
 }
 
 func TestCheckNamesTheDroppedField(t *testing.T) {
@@ -134,12 +167,68 @@ func TestCheckTrustsTypesThatTakeAnyField(t *testing.T) {
 	}
 }
 
+// json.Unmarshal fills an unexported embedded pointer only if its caller has set it.
+func TestCheckKnowsTheFieldsBehindAnUnexportedPointer(t *testing.T) {
+	type request struct {
+		*line
+		*named `json:"named"`
+	}
+	const body = `{"price":1,"named":{"inner":1},"x":1}`
+	expect(t, body, Check("put", []byte(body), reflect.TypeFor[request]()), "x")
+}
+
+func TestCheckCallsNoMethodOfTheUser(t *testing.T) {
+	const body = `{"field":1}`
+	err := Check("put", []byte(body), reflect.TypeFor[struct{ Field untouchable }]())
+	if err != nil || touched {
+		t.Errorf("got %v; the method was called: %t", err, touched)
+	}
+}
+
+// Allocations stand for work here: reading a name with an escape takes one.
+func TestOnlyReadsARepeatedFieldOnce(t *testing.T) {
+	allocations := func(repeats int) float64 {
+		zeros := "{" + strings.Repeat(`"\u0061a":0,`, 1000) + `"b":0}`
+		text := `{"type":"put",` + strings.Repeat(`"\u0078x":0,`, repeats) + `"xx":` + zeros + "}"
+		body, err := jsonl.ParseObject([]byte(text))
+		if err != nil || Only(body) != nil {
+			t.Fatal(err, Only(body))
+		}
+		return testing.AllocsPerRun(1, func() { _ = Only(body) })
+	}
+	if once, repeated := allocations(0), allocations(250); repeated > 2*once {
+		t.Errorf("%v allocations with the field once, and %v with it repeated", once, repeated)
+	}
+}
+
+func TestCheckSpellingCostsLittleForEachUnknownName(t *testing.T) {
+	type command struct {
+		First  int `json:"first,case:strict"`
+		Second int `json:"second,case:strict"`
+	}
+	const count = 1000
+	body := []byte(`{"first":1`)
+	for i := range count {
+		body = fmt.Appendf(body, `,"x%04d":1`, i)
+	}
+	body = append(body, '}')
+	allocations := testing.AllocsPerRun(1, func() {
+		expect(t, "", CheckSpelling("get", body, reflect.TypeFor[command]()), "")
+	})
+	if allocations > 3*count {
+		t.Errorf("got %v allocations", allocations)
+	}
+}
+
 func TestCheckSpellingRefusesOnlyTypos(t *testing.T) {
 	for body, want := range map[string]string{
 		`{"trace":"a","liens":null}`: "",
 		`{"liens":[{}]}`:             "liens",
 		`{"by_name":{"a":7}}`:        "by_name",
 		`{"lines":[{"Prize":1}]}`:    "lines[0].Prize",
+		`{"Exact":1}`:                "Exact",
+		`{"amuont":1}`:               "amuont",
+		`{"pair":[1,2,3]}`:           "pair[2]",
 	} {
 		expect(t, body, CheckSpelling("get", []byte(body), reflect.TypeFor[order]()), want)
 	}

@@ -15,8 +15,9 @@ func DidYouMean(typed string, names []string) string {
 	typed = strings.ToLower(typed)
 	best, least := "", min(maxTypos, len(typed)/2)+1 // all short names are near each other
 	for _, name := range names {
-		if n := typos(typed, name); n < least {
-			best, least = name, n
+		for least > 0 && isWithin(typed, name, least-1) {
+			best = name
+			least--
 		}
 	}
 	for _, name := range names {
@@ -37,27 +38,25 @@ func IsTypo(typed, name string, edits int) bool {
 	if len(typed) > len(name)+edits { // typed may be very long
 		return false
 	}
-	return typos(strings.ToLower(typed), strings.ToLower(name)) <= edits
+	return isWithin(strings.ToLower(typed), strings.ToLower(name), edits)
 }
 
-// typos is the edit distance of two words, in which a swap of adjacent letters counts as one edit.
-func typos(a, b string) int {
-	d := make([][]int, len(a)+1) // d[i][j] is the distance from a[:i] to b[:j]
-	for i := range d {
-		d[i] = make([]int, len(b)+1)
-		for j := range d[i] {
-			switch {
-			case i == 0 || j == 0:
-				d[i][j] = i + j
-			case a[i-1] == b[j-1]:
-				d[i][j] = d[i-1][j-1]
-			default:
-				d[i][j] = 1 + min(d[i-1][j-1], d[i-1][j], d[i][j-1])
-			}
-			if min(i, j) >= 2 && a[i-1] == b[j-2] && a[i-2] == b[j-1] {
-				d[i][j] = min(d[i][j], 1+d[i-2][j-2])
-			}
-		}
+// isWithin reports whether a few edits turn one word into another. A swap of adjacent letters
+// is one edit. It allocates nothing, because a request may have many thousands of unknown names.
+func isWithin(a, b string, edits int) bool {
+	for a != "" && b != "" && a[0] == b[0] {
+		a, b = a[1:], b[1:]
 	}
-	return d[len(a)][len(b)]
+	if a == "" || b == "" {
+		return len(a)+len(b) <= edits
+	}
+	if edits == 0 {
+		return false
+	}
+	isSwap := min(len(a), len(b)) >= 2 && a[0] == b[1] && a[1] == b[0]
+	if isSwap && isWithin(a[2:], b[2:], edits-1) {
+		return true
+	}
+	return isWithin(a[1:], b[1:], edits-1) || isWithin(a[1:], b, edits-1) ||
+		isWithin(a, b[1:], edits-1)
 }
