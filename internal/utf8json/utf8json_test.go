@@ -3,6 +3,7 @@ package utf8json_test
 import (
 	"encoding/hex"
 	"encoding/json"
+	"encoding/json/jsontext"
 	"testing"
 	"unicode/utf8"
 
@@ -71,6 +72,28 @@ func (a aliased) MarshalJSON() ([]byte, error) {
 	return json.Marshal(plain(a))
 }
 
+// These types have the methods of Go 1.27.
+type (
+	streamed    []byte
+	streamedHex string
+	appended    []byte
+	appendedHex string
+)
+
+func (s streamed) MarshalJSONTo(e *jsontext.Encoder) error {
+	return e.WriteToken(jsontext.String(string(s)))
+}
+
+func (s streamedHex) MarshalJSONTo(e *jsontext.Encoder) error {
+	return e.WriteToken(jsontext.String(hex.EncodeToString([]byte(s))))
+}
+
+func (a appended) AppendText(b []byte) ([]byte, error) { return append(b, a...), nil }
+
+func (a appendedHex) AppendText(b []byte) ([]byte, error) {
+	return hex.AppendEncode(b, []byte(a)), nil
+}
+
 type named struct{ Name string }
 
 // Each value is checked beside a real U+FFFD too, which must not change the result.
@@ -101,6 +124,10 @@ func FuzzCheck(f *testing.F) {
 			"quoted array":         {newFixed(s), true},
 			"own, with a real one": {aliased{Text: "\ufffd" + s}, true},
 			"own, with data":       {aliased{"\ufffd", []byte(s), s}, false},
+			"streamed":             {[]streamed{streamed(s)}, true},
+			"appended":             {appended(s), true},
+			"streamed as hex":      {streamedHex(s), false},
+			"appended as hex":      {appendedHex(s), false},
 			"bytes":                {[]byte(s), false},
 			"left out":             {hiding{s, s}, false},
 			"escaping text":        {hexed(s), false},
@@ -141,6 +168,20 @@ func TestKeyThatIsAString(t *testing.T) {
 func TestUniformEscapesOnlyInAnAlteredValue(t *testing.T) {
 	for value, want := range map[string]string{
 		"a\x80": `"a\ufffd"`, "\x80\ufffd": `"\ufffd\ufffd"`, "\ufffd": "\"\ufffd\"",
+	} {
+		text, _ := json.Marshal(value)
+		if got := utf8json.Uniform(value, text); string(got) != want {
+			t.Errorf("%+q: got %s, want %s", value, got, want)
+		}
+	}
+}
+
+// The size of a stored result decides its eviction, so it must be that of release 12.
+func TestUniformIgnoresTheMethodsOfGo127(t *testing.T) {
+	for want, value := range map[string]any{
+		"\"a\ufffd\"":     streamed("a\x80"),
+		"\"b\ufffd\"":     appended("b\x80"),
+		`["\ufffd","80"]`: []any{"\ufffd", streamedHex("\x80")},
 	} {
 		text, _ := json.Marshal(value)
 		if got := utf8json.Uniform(value, text); string(got) != want {
