@@ -3,6 +3,8 @@ package driver_test
 import (
 	"bytes"
 	"encoding/json"
+	"encoding/json/jsontext"
+	jsonv2 "encoding/json/v2"
 	"errors"
 	"fmt"
 	"math"
@@ -189,6 +191,71 @@ func TestJSONAcceptsWhatItCarries(t *testing.T) {
 	}
 }
 
+// These types have the tags and the methods of Go 1.27.
+type (
+	inlined[T, E any] struct {
+		ID    T
+		Inner E `json:",embed"`
+	}
+	withID[T any] struct{ ID T }
+	money         struct{ cents int }
+	binaryKey     struct{ text string }
+	wrapper       struct{ inner withID[int] } // passes the decoder's options on
+)
+
+func (m money) MarshalJSONTo(e *jsontext.Encoder) error { return jsonv2.MarshalEncode(e, m.cents) }
+func (k binaryKey) AppendText(b []byte) ([]byte, error) { return append(b, k.text...), nil }
+
+func (m *money) UnmarshalJSONFrom(d *jsontext.Decoder) error {
+	return jsonv2.UnmarshalDecode(d, &m.cents)
+}
+
+func (k *binaryKey) UnmarshalText(text []byte) error {
+	k.text = string(text)
+	return nil
+}
+
+func (w wrapper) MarshalJSONTo(e *jsontext.Encoder) error {
+	return jsonv2.MarshalEncode(e, w.inner)
+}
+
+func (w *wrapper) UnmarshalJSONFrom(d *jsontext.Decoder) error {
+	return jsonv2.UnmarshalDecode(d, &w.inner)
+}
+
+func embed[E any](inner E) error { return encodeError([]inlined[int, E]{{Inner: inner}}) }
+
+func TestJSONKnowsGo127(t *testing.T) {
+	type priced struct {
+		money
+		Item string
+	}
+	otherZero := time.Time{}.In(time.FixedZone("", 0))
+	const accepted, dropped = "<nil>", "dropped"
+	for name, c := range map[string]struct {
+		err  error
+		want string
+	}{
+		"methods":           {encodeError(map[string][]money{"a": {{1}}}), accepted},
+		"promoted methods":  {encodeError(priced{money{1}, "a"}), "field Item"},
+		"appended key":      {encodeError(map[binaryKey]int{{"a"}: 1}), accepted},
+		"binary key":        {encodeError(map[binaryKey]int{{"\x80"}: 1}), "not UTF-8"},
+		"embedded struct":   {embed(hidden{Shown: 1}), accepted},
+		"hidden number":     {embed(withID[int]{1}), "field ID"},
+		"hidden time":       {embed(withID[time.Time]{time.Unix(1, 0)}), "field ID"},
+		"hidden money":      {embed(&withID[money]{money{1}}), dropped},
+		"embedded map":      {embed(map[string]int{"a": 1}), accepted},
+		"key of a field":    {embed(map[string]int{"id": 1}), dropped},
+		"embedded JSON":     {embed(jsontext.Value(`{"a": 1}`)), accepted},
+		"member of a field": {embed(jsontext.Value(`{"a":1,"ID":1}`)), dropped},
+		"other zero":        {encodeError(withID[time.Time]{otherZero}), accepted},
+	} {
+		if !strings.Contains(fmt.Sprint(c.err), c.want) {
+			t.Errorf("%s: got %v, want %q", name, c.err, c.want)
+		}
+	}
+}
+
 func TestJSONDoesNotEscapeRawJSON(t *testing.T) {
 	const sent = `"<a&b>"`
 	got, err := driver.JSON[json.RawMessage]().Encode(json.RawMessage(sent))
@@ -203,13 +270,19 @@ func TestJSONUnknownFields(t *testing.T) {
 		Key   string
 		Items []item
 		ITEMS int
+		Exact int `json:"exact,case:strict"`
+		Own   wrapper
+		Pair  [1]int
 	}
 	for text, unknown := range map[string]string{
 		`{"Key":"k"}`: "", // from an older version
 		`{"key":"k","A":0,"B":"","C":null,"D":false,"E":[],"F":{"G":0}} `: "",
-		`{"Key":"k","TTL":5}`:                           "TTL",
-		`{"Key":"k","If":{"Version":1}}`:                "If",
-		`{"Key":"k","Items":[{"N":1},{"N":1,"X":[0]}]}`: "X",
+		`{"Key":"k","EXACT":0,"Pair":[1,2]}`:                              "",
+		`{"Key":"k","EXACT":5}`:                                           "EXACT",
+		`{"Key":"k","Own":{"X":5}}`:                                       "X",
+		`{"Key":"k","TTL":5}`:                                             "TTL",
+		`{"Key":"k","If":{"Version":1}}`:                                  "If",
+		`{"Key":"k","Items":[{"N":1},{"N":1,"X":[0]}]}`:                   "X",
 	} {
 		got, err := driver.JSON[command]().Decode([]byte(text))
 		switch {

@@ -91,7 +91,7 @@ func textOf[C any](value C) string {
 	return string(text)
 }
 
-func TestJSONLeavesOutOnlyZerosThatLookSet(t *testing.T) {
+func TestJSONLeavesOutZerosIfOneMayLookSet(t *testing.T) {
 	type quoted struct {
 		N int `json:",string"`
 	}
@@ -100,55 +100,33 @@ func TestJSONLeavesOutOnlyZerosThatLookSet(t *testing.T) {
 		X float64
 		P *lamp
 	}
+	type lenient struct {
+		lamp
+		N positive
+	}
+	type fragile struct {
+		lamp
+		Inner struct{ *positive }
+	}
+	type boxing struct {
+		lamp
+		Any any
+	}
 	negativeZero := math.Copysign(0, -1)
 	for name, c := range map[string]struct{ got, want string }{
 		"own text":        {textOf(lamp{}), `{}`},
 		"quoted":          {textOf(quoted{}), `{}`},
-		"empty zeros":     {textOf(mixed{}), `{"X":0,"P":null}`},
-		"negative zero":   {textOf(mixed{X: negativeZero}), `{"X":-0,"P":null}`},
+		"empty zeros":     {textOf(mixed{}), `{}`},
+		"negative zero":   {textOf(mixed{X: negativeZero}), `{"Light":"off","X":-0,"P":null}`},
+		"none looks set":  {textOf(struct{ N int }{}), `{"N":0}`},
+		"lenient IsZero":  {textOf(lenient{N: -1}), `{"Light":"off","N":-1}`},
+		"IsZero panics":   {textOf(fragile{}), `{"Light":"off","Inner":{}}`},
+		"in an interface": {textOf(boxing{Any: lamp{}}), `{"Any":{"Light":"off"}}`},
+		"array":           {textOf(struct{ A [1]int }{}), `{}`},
 		"own JSON":        {textOf(ownLamp{}), `{"Light":"off"}`},
 		"string key":      {textOf(map[string]lamp{"k": {}}), `{"k":{}}`},
 		"unsigned key":    {textOf(map[uint]lamp{7: {}}), `{"7":{}}`},
 		"key with a text": {textOf(map[onOff]lamp{true: {}}), `{"on":{}}`},
-	} {
-		if c.got != c.want {
-			t.Errorf("%s: got %s, want %s", name, c.got, c.want)
-		}
-	}
-}
-
-// Of two fields with one name, only the one that JSON writes decides whether it is left out.
-func TestJSONFindsTheFieldOfAName(t *testing.T) {
-	type Old struct{ N int }
-	type Current struct {
-		Count int `json:"N"`
-	}
-	type shallower struct {
-		Old
-		Count int `json:"N"`
-		Light onOff
-	}
-	type exported struct {
-		n     int
-		Count int `json:"n"`
-		Light onOff
-	}
-	type Switch struct {
-		State onOff `json:"N"`
-	}
-	type behindNil struct {
-		*Old
-		Switch
-	}
-	type sameInGo struct {
-		Current
-		Count onOff
-	}
-	for name, c := range map[string]struct{ got, want string }{
-		"shallower":            {textOf(shallower{Count: 1}), `{"N":1}`},
-		"exported":             {textOf(exported{n: 0, Count: 1}), `{"n":1}`},
-		"behind a nil pointer": {textOf(behindNil{}), `{}`},
-		"the same only in Go":  {textOf(sameInGo{Current: Current{1}}), `{"N":1}`},
 	} {
 		if c.got != c.want {
 			t.Errorf("%s: got %s, want %s", name, c.got, c.want)

@@ -3,9 +3,9 @@ package session
 import (
 	"encoding/json"
 	"reflect"
-	"sync"
 
-	"maelraft/internal/optional"
+	"maelraft/internal/jsontype"
+	"maelraft/raft/internal/jsoncodec"
 )
 
 // A restore cannot notice all that JSON has done to a result: the text does not show an omitted
@@ -45,53 +45,43 @@ func isAlteredBy[R comparable](s *stored[R], text []byte) bool {
 		return true
 	}
 	if restored.lost != nil {
-		return restored.size() != s.size()
+		// Release 12 notes a result that a method of Go 1.27 cannot read, and the notes must agree.
+		legacy := inspection{jsontype.LegacyMethodsOf, map[reflect.Type]bool{}}
+		wasRefused := string(text) != noJSON && legacy.alwaysDecodes(reflect.TypeFor[R]())
+		return wasRefused || restored.size() != s.size()
 	}
 	same := false
-	_ = withoutPanic(func() error { same = isSame(&s.value, &restored.value); return nil })
+	_ = withoutPanic(func() error {
+		same = jsoncodec.IsSame(&s.value, &restored.value)
+		return nil
+	})
 	return !same
 }
 
-// The results of encoderOf that are not the index of a field.
-const ownMethod, noMethod = -1, -2
-
-var encoders sync.Map // caches encoderOf
-
-// encoderOf returns the embedded field from which a type has its methods for JSON, ownMethod or
-// noMethod. A pointer or an interface has none: those of its value count.
-func encoderOf(t reflect.Type) int {
-	if known, ok := encoders.Load(t); ok {
-		return known.(int)
-	}
-	encoder := noMethod
-	for _, name := range []string{"MarshalJSON", "MarshalText", "UnmarshalJSON", "UnmarshalText"} {
-		if _, has := reflect.PointerTo(t).MethodByName(name); has {
-			encoder, _ = optional.PromotedFrom(t, name, nil)
-			break
-		}
-	}
-	encoders.Store(t, encoder)
-	return encoder
+// inspection is one walk through a type.
+type inspection struct {
+	methodsOf func(reflect.Type) jsontype.Methods
+	visited   map[reflect.Type]bool
 }
 
 // alwaysDecodes reports whether json.Unmarshal accepts the JSON of every value of a type, sets all
 // its fields, and fills no interface.
-func alwaysDecodes(t reflect.Type, visited map[reflect.Type]bool) bool {
-	if visited[t] {
+func (in inspection) alwaysDecodes(t reflect.Type) bool {
+	if in.visited[t] {
 		return true
 	}
-	visited[t] = true
-	if t.Kind() == reflect.Interface || encoderOf(t) != noMethod {
+	in.visited[t] = true
+	if t.Kind() == reflect.Interface || in.methodsOf(t).Any() {
 		return false
 	}
 	switch t.Kind() {
 	case reflect.Map:
-		return alwaysDecodes(t.Key(), visited) && alwaysDecodes(t.Elem(), visited)
+		return in.alwaysDecodes(t.Key()) && in.alwaysDecodes(t.Elem())
 	case reflect.Array, reflect.Slice, reflect.Pointer:
-		return alwaysDecodes(t.Elem(), visited)
+		return in.alwaysDecodes(t.Elem())
 	case reflect.Struct:
 		for f := range t.Fields() {
-			if !f.IsExported() || f.Tag.Get("json") == "-" || !alwaysDecodes(f.Type, visited) {
+			if !f.IsExported() || f.Tag.Get("json") == "-" || !in.alwaysDecodes(f.Type) {
 				return false
 			}
 		}

@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"reflect"
+
+	"maelraft/internal/jsontype"
 )
 
 // A snapshot holds results as JSON, which cannot bring every Go value back. A node must start from
@@ -86,7 +88,8 @@ func restoreResult[R comparable](text []byte) (stored[R], error) {
 	if !json.Valid(text) {
 		return s, err
 	}
-	if string(text) != noJSON && alwaysDecodes(reflect.TypeFor[R](), map[reflect.Type]bool{}) {
+	in := inspection{jsontype.MethodsOf, map[reflect.Type]bool{}}
+	if string(text) != noJSON && in.alwaysDecodes(reflect.TypeFor[R]()) {
 		return s, err
 	}
 	return stored[R]{lost: &lostResult{text: string(text), size: size}}, nil

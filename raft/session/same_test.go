@@ -1,9 +1,13 @@
 package session
 
 import (
+	"encoding/json"
+	"encoding/json/jsontext"
 	"strings"
 	"testing"
 	"time"
+
+	"maelraft/raft/internal/jsoncodec"
 )
 
 // folded has an Equal that is too lenient to judge JSON, which it leaves to the default.
@@ -36,12 +40,15 @@ func TestSameResults(t *testing.T) {
 		"a longer slice":       {[]int{1}, []int{1, 2}, false},
 		"a function appears":   {(func())(nil), func() {}, false},
 		"cycles":               {loop, otherLoop, true},
+		"an empty number":      {json.Number(""), json.Number("0"), false},
+		"other bytes":          {[]byte{1}, []byte{2}, false},
+		"another key":          {map[int]int{1: 1}, map[int]int{2: 1}, false},
 		"a time":               {now, now.Round(0), true},
 		"an unexported time":   {hiddenTime{now}, hiddenTime{}, false},
 		"Equal without JSON":   {folded{"A"}, folded{"a"}, false},
 		"Equal of other types": {oddEqual{1}, oddEqual{2}, false},
 	} {
-		if got := isSame(&c.a, &c.b); got != c.want {
+		if got := jsoncodec.IsSame(&c.a, &c.b); got != c.want {
 			t.Errorf("%s: got %t", name, got)
 		}
 	}
@@ -58,6 +65,19 @@ func TestAlteredStringIsNoted(t *testing.T) {
 			t.Errorf("%q: got %t", result, isAltered)
 		}
 	}
+}
+
+// streamed can only be written, by a method of Go 1.27.
+type streamed int
+
+func (streamed) MarshalJSONTo(e *jsontext.Encoder) error { return e.WriteToken(jsontext.True) }
+
+// Release 12 notes this result too.
+func TestUnreadableResultOfGo127IsNoted(t *testing.T) {
+	if _, isAltered := marshal(&stored[streamed]{value: 1}); !isAltered {
+		t.Error("it is not noted")
+	}
+	isForgotten(t, streamed(1))
 }
 
 // A restore notices this loss by itself, so the snapshot stays that of release 11.

@@ -2,16 +2,18 @@ package jsoncodec
 
 import (
 	"encoding/json"
+	"encoding/json/jsontext"
 	"errors"
 	"fmt"
 	"maps"
 	"math/big"
 	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
 
-	"maelraft/internal/optional"
+	"maelraft/internal/jsontype"
 )
 
 // The codec finds what JSON loses by decoding each value and comparing it with the
@@ -24,7 +26,7 @@ const maxExactDepth = 16
 func IsExact(t reflect.Type) bool { return isExact(t, 0) }
 
 func isExact(t reflect.Type, depth int) bool {
-	if depth > maxExactDepth || encodingOf(t) != (ownEncoding{}) {
+	if depth > maxExactDepth || jsontype.MethodsOf(t).Any() {
 		return false
 	}
 	switch t.Kind() {
@@ -40,14 +42,18 @@ func isExact(t reflect.Type, depth int) bool {
 	return true
 }
 
+// exactTag matches the tags that lose nothing. Any other may, as omitzero and embed do.
+var exactTag = regexp.MustCompile(`^([\w.][\w.-]*)?(,omitempty|,string)*$`)
+
 func hasExactFields(t reflect.Type, depth int) bool {
 	var names []string
 	for f := range t.Fields() {
-		name, options, _ := strings.Cut(f.Tag.Get("json"), ",")
-		mayBeOmitted := !f.IsExported() || name == "-" || strings.Contains(options, "omitzero")
+		tag := f.Tag.Get("json")
+		mayBeOmitted := !f.IsExported() || !exactTag.MatchString(tag)
 		if mayBeOmitted || f.Anonymous || !isExact(f.Type, depth+1) {
 			return false
 		}
+		name, _, _ := strings.Cut(tag, ",")
 		tagIsTaken := name != "" && slices.Contains(names, name)
 		if slices.Contains(names, f.Name) || tagIsTaken {
 			return false // JSON omits fields whose names conflict
@@ -57,94 +63,151 @@ func hasExactFields(t reflect.Type, depth int) bool {
 	return true
 }
 
-// ownEncoding describes the encoding methods of a type.
-type ownEncoding struct {
-	declared     bool // it has one that is not promoted from an embedded field
-	promoted     bool // it has one that is, and which therefore ignores the other fields
-	needsAddress bool // json.Marshal calls it only for an addressable value
+// IsSame reports whether a value and its copy from JSON mean the same. It is reflect.DeepEqual,
+// except that nil equals empty, and that a type with its own JSON methods may decide by a method
+// Equal, as time.Time does. Its verdicts are stored in snapshots, and so must not change.
+func IsSame[T any](value, decoded *T) bool {
+	c := comparison{isStrict: true, followed: map[pointerPair]bool{}}
+	return c.compare(reflect.ValueOf(value).Elem(), reflect.ValueOf(decoded).Elem()) == nil
 }
 
-var encodings sync.Map // from reflect.Type to ownEncoding
+// comparison compares a value with its copy from JSON. The zero comparison is that of Encoder. It
+// excuses the fields with the tag json:"-", a type with its own encoding, and the type of a value
+// in an interface. A strict one is that of IsSame, and excuses none of these.
+type comparison struct {
+	isStrict bool
+	followed map[pointerPair]bool // if strict, because a type with its own encoding may be cyclic
+}
 
-func encodingOf(t reflect.Type) ownEncoding {
-	if known, ok := encodings.Load(t); ok {
-		return known.(ownEncoding)
-	}
-	var own ownEncoding
-	methods := []string{"MarshalJSON", "MarshalText", "UnmarshalJSON", "UnmarshalText"}
-	for _, method := range methods {
-		if t.Kind() == reflect.Interface || !optional.HasMethod(t, method) {
-			continue
-		}
-		if field, _ := optional.PromotedFrom(t, method, nil); field >= 0 {
-			own.promoted = true
-			continue
-		}
-		own.declared = true
-		if _, byValue := t.MethodByName(method); !byValue && strings.HasPrefix(method, "Marshal") {
-			own.needsAddress = true
-		}
-	}
-	encodings.Store(t, own)
-	return own
+type pointerPair struct {
+	sent, got uintptr
+	typ       reflect.Type
 }
 
 var errChanged = errors.New("the value is dropped or changed")
 
-// compare returns an error if a value differs from its decoded copy, which has the same type.
-func compare(sent, got reflect.Value) error {
-	if own := encodingOf(sent.Type()); own.declared && (sent.CanAddr() || !own.needsAddress) {
+func changedUnless(isSame bool) error {
+	if isSame {
 		return nil
-	}
-	switch sent.Kind() {
-	case reflect.Interface, reflect.Pointer:
-		return compareReferences(sent, got)
-	case reflect.Struct:
-		return compareFields(sent, got)
-	case reflect.Map:
-		return compareMaps(sent, got)
-	case reflect.Array, reflect.Slice:
-		return compareElements(sent, got)
-	}
-	isEmptyNumber := sent.Type() == reflect.TypeFor[json.Number]() && sent.IsZero() // becomes "0"
-	if !sent.Equal(got) && !isEmptyNumber {
-		return errChanged
-	}
-	return nil
-}
-
-func compareReferences(sent, got reflect.Value) error {
-	switch {
-	case sent.IsNil():
-		return nil
-	case !got.IsNil() && sent.Elem().Type() == got.Elem().Type():
-		return compare(sent.Elem(), got.Elem())
-	case sent.Kind() == reflect.Interface:
-		return checkRetyped(sent.Elem(), got.IsNil())
 	}
 	return errChanged
 }
 
-func compareFields(sent, got reflect.Value) error {
+// compare returns an error if a value differs from its decoded copy, which has the same type.
+func (c comparison) compare(sent, got reflect.Value) error {
+	if !c.isStrict && isTrusted(sent) {
+		return nil
+	}
+	if equal, ok := c.equalMethod(sent); ok {
+		return changedUnless(equal.Call([]reflect.Value{got})[0].Bool())
+	}
+	switch sent.Kind() {
+	case reflect.Interface, reflect.Pointer:
+		return c.compareReferences(sent, got)
+	case reflect.Struct:
+		return c.compareFields(sent, got)
+	case reflect.Map:
+		return c.compareMaps(sent, got)
+	case reflect.Array, reflect.Slice:
+		return c.compareElements(sent, got)
+	case reflect.Func:
+		return changedUnless(sent.IsNil() && got.IsNil())
+	}
+	isEmptyNumber := sent.Type() == reflect.TypeFor[json.Number]() && sent.IsZero() // becomes "0"
+	return changedUnless(sent.Equal(got) || (isEmptyNumber && !c.isStrict))
+}
+
+// isTrusted reports whether JSON has encoded a value by its type's own methods.
+func isTrusted(v reflect.Value) bool {
+	own := jsontype.MethodsOf(v.Type())
+	return own.IsDeclared && (v.CanAddr() || !own.NeedsAddress)
+}
+
+// equalMethod returns the method Equal by which a strict comparison judges a value.
+func (c comparison) equalMethod(v reflect.Value) (method reflect.Value, ok bool) {
+	if !c.isStrict || !v.CanInterface() {
+		return method, false
+	}
+	t := v.Type()
+	if own := jsontype.LegacyMethodsOf(t); !own.IsDeclared || own.IsEncoderPromoted {
+		return method, false
+	}
+	method = v.MethodByName("Equal")
+	want := reflect.FuncOf([]reflect.Type{t}, []reflect.Type{reflect.TypeFor[bool]()}, false)
+	return method, method.IsValid() && method.Type() == want
+}
+
+func (c comparison) compareReferences(sent, got reflect.Value) error {
+	switch {
+	case sent.IsNil():
+		return changedUnless(got.IsNil() || !c.isStrict)
+	case got.IsNil() || sent.Elem().Type() != got.Elem().Type():
+		if c.isStrict || sent.Kind() == reflect.Pointer {
+			return errChanged
+		}
+		return checkRetyped(sent.Elem(), got.IsNil())
+	case c.isStrict && sent.Kind() == reflect.Pointer:
+		pair := pointerPair{sent.Pointer(), got.Pointer(), sent.Type()}
+		if c.followed[pair] {
+			return nil
+		}
+		c.followed[pair] = true
+	}
+	return c.compare(sent.Elem(), got.Elem())
+}
+
+func (c comparison) compareFields(sent, got reflect.Value) error {
 	for i := range sent.NumField() {
 		f := sent.Type().Field(i)
-		isEmbeddedStruct := f.Anonymous && f.Type.Kind() == reflect.Struct
-		var err error
-		switch {
-		case f.Tag.Get("json") == "-" || sent.Field(i).IsZero():
-		case f.IsExported() || isEmbeddedStruct:
-			err = compare(sent.Field(i), got.Field(i))
-		default:
-			err = errors.New(`it is not exported; export it, or give it the tag json:"-"`)
-		}
-		if err != nil {
+		if err := c.compareField(f, sent.Field(i), got.Field(i)); err != nil {
 			return fmt.Errorf("field %s: %w", f.Name, err)
 		}
 	}
 	return nil
 }
 
-func compareMaps(sent, got reflect.Value) error {
+func (c comparison) compareField(f reflect.StructField, sent, got reflect.Value) error {
+	isEmbeddedStruct := f.Anonymous && f.Type.Kind() == reflect.Struct
+	switch {
+	case c.isStrict:
+	case f.Tag.Get("json") == "-" || sent.IsZero():
+		return nil
+	case !f.IsExported() && !isEmbeddedStruct:
+		return errors.New(`it is not exported; export it, or give it the tag json:"-"`)
+	case f.IsExported() && isWithheld(f, sent, got):
+		return errChanged
+	}
+	return c.compare(sent, got)
+}
+
+// isWithheld reports whether JSON has kept a field that is set, or a part of it, from the decoder
+// of its type. That happens if another field has its name.
+func isWithheld(f reflect.StructField, sent, got reflect.Value) bool {
+	if strings.Contains(f.Tag.Get("json"), ",embed") && reflect.Indirect(sent).Type() == rawType {
+		return countMembers(sent) != countMembers(got)
+	}
+	if !got.IsZero() || !isTrusted(sent) || !jsontype.MethodsOf(f.Type).Decodes {
+		return false
+	}
+	return textOf(sent) != textOf(got) // a type may have several forms of zero
+}
+
+var rawType = reflect.TypeFor[jsontext.Value]()
+
+func countMembers(raw reflect.Value) int {
+	members, _ := parse([]byte(textOf(raw))).(map[string]any)
+	return len(members)
+}
+
+// textOf returns the JSON of a value, or "".
+func textOf(v reflect.Value) string {
+	addressable := reflect.New(v.Type())
+	addressable.Elem().Set(v)
+	text, _ := json.Marshal(addressable.Interface())
+	return string(text)
+}
+
+func (c comparison) compareMaps(sent, got reflect.Value) error {
 	if sent.Len() != got.Len() {
 		return errors.New("keys are dropped, or have the same text")
 	}
@@ -153,13 +216,16 @@ func compareMaps(sent, got reflect.Value) error {
 	var least error // so that the error does not depend on the order of the map
 	for entry := sent.MapRange(); entry.Next(); {
 		value := got.MapIndex(entry.Key())
+		if !value.IsValid() && c.isStrict {
+			return errChanged
+		}
 		if !value.IsValid() {
 			value = byName()[keyName(entry.Key())]
 		}
 		if !value.IsValid() {
 			continue // the key's own encoding has changed even its text
 		}
-		if err := compare(entry.Value(), value); err != nil {
+		if err := c.compare(entry.Value(), value); err != nil {
 			err = fmt.Errorf("key %v: %w", entry.Key(), err)
 			if least == nil || err.Error() < least.Error() {
 				least = err
@@ -169,15 +235,32 @@ func compareMaps(sent, got reflect.Value) error {
 	return least
 }
 
-func compareElements(sent, got reflect.Value) error {
+// elementsByName returns the elements of a map, by the keyName of their keys.
+func elementsByName(v reflect.Value) map[string]reflect.Value {
+	elements := map[string]reflect.Value{}
+	for key, element := range v.Seq2() {
+		elements[keyName(key)] = element
+	}
+	return elements
+}
+
+// keyName returns a text that is equal for the keys to which JSON gives the same name.
+func keyName(key reflect.Value) string {
+	single := reflect.MakeMap(reflect.MapOf(key.Type(), reflect.TypeFor[bool]()))
+	single.SetMapIndex(key, reflect.ValueOf(true))
+	return textOf(single)
+}
+
+func (c comparison) compareElements(sent, got reflect.Value) error {
 	if sent.Len() != got.Len() {
 		return errChanged
 	}
-	if sent.Kind() == reflect.Slice && sent.Type().Elem().Kind() == reflect.Uint8 {
+	isBytes := sent.Kind() == reflect.Slice && sent.Type().Elem().Kind() == reflect.Uint8
+	if isBytes && !c.isStrict {
 		return nil // base64 is exact
 	}
 	for i := range sent.Len() {
-		if err := compare(sent.Index(i), got.Index(i)); err != nil {
+		if err := c.compare(sent.Index(i), got.Index(i)); err != nil {
 			return fmt.Errorf("element %d: %w", i, err)
 		}
 	}
@@ -201,7 +284,7 @@ func checkRetyped(sent reflect.Value, becomesNil bool) error {
 	if json.Unmarshal(text, got.Interface()) != nil {
 		return nil // the type can only be written, and the state machine reads its generic form
 	}
-	return compare(sent, got.Elem())
+	return comparison{}.compare(sent, got.Elem())
 }
 
 // checkIntegers returns an error for an integer in generic JSON that a float64 would round.
