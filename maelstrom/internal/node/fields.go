@@ -1,24 +1,36 @@
 package node
 
 import (
-	"encoding"
-	"encoding/json"
 	"fmt"
 	"reflect"
+
+	"maelraft/internal/jsontype"
 )
 
+// place is a type where json.Marshal finds it.
+type place struct {
+	typ           reflect.Type
+	isAddressable bool
+}
+
 // checkExported returns an error if encoding/json would silently leave out a field of a type.
-func checkExported(t reflect.Type, visited map[reflect.Type]bool) error {
-	if visited[t] || marshalsItself(t) {
+func checkExported(t reflect.Type) error { return place{typ: t}.check(map[place]bool{}) }
+
+func (p place) check(visited map[place]bool) error {
+	if visited[p] || p.marshalsItself() {
 		return nil
 	}
-	visited[t] = true
-	switch t.Kind() {
-	case reflect.Pointer, reflect.Slice, reflect.Array, reflect.Map:
-		return checkExported(t.Elem(), visited)
+	visited[p] = true
+	switch p.typ.Kind() {
+	case reflect.Pointer, reflect.Slice:
+		return place{p.typ.Elem(), true}.check(visited)
+	case reflect.Array:
+		return place{p.typ.Elem(), p.isAddressable}.check(visited)
+	case reflect.Map:
+		return place{p.typ.Elem(), false}.check(visited)
 	case reflect.Struct:
-		for field := range t.Fields() {
-			if err := checkField(t, field, visited); err != nil {
+		for field := range p.typ.Fields() {
+			if err := p.checkField(field, visited); err != nil {
 				return err
 			}
 		}
@@ -26,19 +38,24 @@ func checkExported(t reflect.Type, visited map[reflect.Type]bool) error {
 	return nil
 }
 
-func checkField(of reflect.Type, f reflect.StructField, visited map[reflect.Type]bool) error {
+func (p place) checkField(f reflect.StructField, visited map[place]bool) error {
 	switch {
 	case f.Tag.Get("json") == "-":
 		return nil
 	case !f.IsExported() && !f.Anonymous:
 		return fmt.Errorf("field %s of %v must be exported: commands and results are stored as JSON",
-			f.Name, of)
+			f.Name, p.typ)
 	}
-	return checkExported(f.Type, visited)
+	return place{f.Type, p.isAddressable}.check(visited)
 }
 
-func marshalsItself(t reflect.Type) bool {
-	pointer := reflect.PointerTo(t)
-	return pointer.Implements(reflect.TypeFor[json.Marshaler]()) ||
-		pointer.Implements(reflect.TypeFor[encoding.TextMarshaler]())
+// marshalsItself reports whether a type's own method writes all of it. An older method always
+// counts, because the services and the stored results of release 12 rely on that.
+func (p place) marshalsItself() bool {
+	if jsontype.LegacyMethodsOf(p.typ).Encodes {
+		return true
+	}
+	own := jsontype.MethodsOf(p.typ)
+	isCalled := own.Encodes && (p.isAddressable || !own.NeedsAddress)
+	return isCalled && !own.IsEncoderPromoted
 }

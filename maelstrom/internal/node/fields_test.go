@@ -1,6 +1,8 @@
 package node
 
 import (
+	"encoding/json/jsontext"
+	jsonv2 "encoding/json/v2"
 	"reflect"
 	"strings"
 	"testing"
@@ -8,6 +10,37 @@ import (
 
 	"maelraft/maelstrom/service"
 )
+
+// These types have the methods of Go 1.27.
+type (
+	money   struct{ cents int }
+	ticket  struct{ code byte }
+	account struct{ number int } // is written only if it is addressable
+	// sealed writes a field that has the tag json:"-".
+	sealed struct {
+		N int `json:"-"`
+	}
+)
+
+func (m money) MarshalJSONTo(e *jsontext.Encoder) error  { return jsonv2.MarshalEncode(e, m.cents) }
+func (t ticket) AppendText(b []byte) ([]byte, error)     { return append(b, t.code), nil }
+func (s sealed) MarshalJSONTo(e *jsontext.Encoder) error { return jsonv2.MarshalEncode(e, s.N) }
+
+func (s *sealed) UnmarshalJSONFrom(d *jsontext.Decoder) error {
+	return jsonv2.UnmarshalDecode(d, &s.N)
+}
+
+func (a *account) MarshalJSONTo(e *jsontext.Encoder) error {
+	return jsonv2.MarshalEncode(e, a.number)
+}
+
+func TestResultWithAMethodOfGo127ReachesReply(t *testing.T) {
+	r := newResults(typeOf[[]sealed](), true, Shortcuts{})
+	sent := []sealed{{7}}
+	if got, err := r.load(r.encode(sent)); !reflect.DeepEqual(got, sent) {
+		t.Errorf("got %v, %v", got, err)
+	}
+}
 
 func TestFieldsThatJSONWouldLoseAreRejected(t *testing.T) {
 	type hidden struct{ amount int }
@@ -21,11 +54,21 @@ func TestFieldsThatJSONWouldLoseAreRejected(t *testing.T) {
 		{struct{ hidden }{}, false},
 		{struct{ tree }{}, true},
 		{struct{ At time.Time }{}, true},
+		{map[string]money{}, true},
+		{struct{ Ticket ticket }{}, true},
+		{struct{ money }{}, true},
+		{struct {
+			money
+			hidden
+		}{}, false},
+		{[]struct{ From [1]account }{}, true},
+		{struct{ From [1]account }{}, false},
+		{&map[string]account{}, false},
 		{struct {
 			Cache hidden `json:"-"`
 		}{}, true},
 	} {
-		err := checkExported(reflect.TypeOf(c.value), map[reflect.Type]bool{})
+		err := checkExported(reflect.TypeOf(c.value))
 		if (err == nil) != c.valid {
 			t.Errorf("%T: got %v, want valid = %t", c.value, err, c.valid)
 		}

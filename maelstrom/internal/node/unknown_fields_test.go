@@ -9,7 +9,11 @@ import (
 )
 
 func TestServiceRefusesUnknownFields(t *testing.T) {
-	type command struct{ Item string }
+	type command struct {
+		Item    string
+		Exact   int                  `json:"exact,case:strict"`
+		Payment struct{ Amount int } `json:",embed"`
+	}
 	unmarshal := func(r service.Request) (c command, err error) {
 		err = r.Unmarshal(&c)
 		return c, err
@@ -25,6 +29,9 @@ func TestServiceRefusesUnknownFields(t *testing.T) {
 		{nil, `{"type":"find","itme":"a"}`, `find has no field "itme"`},
 		{unmarshal, `{"type":"push","msg_id":1,"item":"a","value":""}`, accepted},
 		{unmarshal, `{"type":"push","value":"a"}`, `push has no field "value"`},
+		{nil, `{"type":"push","exact":1,"amount":2}`, accepted},
+		{nil, `{"type":"push","Exact":1}`, `push has no field "Exact"`},
+		{unmarshal, `{"type":"push","payment":{"amount":2}}`, `push has no field "payment"`},
 		{unmarshal, `{"type":"push","item":7}`, "cannot unmarshal"},
 	} {
 		s, err := NewService(service.Service[command, int]{
