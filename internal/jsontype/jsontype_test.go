@@ -76,3 +76,22 @@ func TestLegacyMethodsOf(t *testing.T) {
 		}
 	}
 }
+
+func TestIsInlined(t *testing.T) {
+	type fields struct {
+		misshapen
+		Tagged   *streamed      `json:",embed"`
+		Named    streamed       `json:"named,embed"`
+		Map      map[string]int `json:",embed"`
+		Ordinary streamed
+	}
+	parent := reflect.TypeFor[fields]()
+	for f := range parent.Fields() {
+		if got := IsInlined(parent, f); got != (f.Index[0] < 2) {
+			t.Errorf("%s: got %t", f.Name, got)
+		}
+	}
+	if parent := reflect.TypeFor[outranked](); IsInlined(parent, parent.Field(0)) {
+		t.Error("a field whose methods are promoted is inlined")
+	}
+}

@@ -73,6 +73,9 @@ func (p parity) MarshalText() ([]byte, error) { return []byte{'0' + byte(p%2)}, 
 func (level) MarshalText() ([]byte, error)    { return []byte("high"), nil }
 func (b *boxed) MarshalJSON() ([]byte, error) { return json.Marshal(map[string]int{"n": b.n}) }
 
+// Equal must not excuse what JSON loses.
+func (boxed) Equal(boxed) bool { return true }
+
 func (b *boxed) UnmarshalJSON(text []byte) error {
 	var fields map[string]int
 	err := json.Unmarshal(text, &fields)
@@ -134,7 +137,7 @@ func TestJSONRefusesWhatItWouldAlter(t *testing.T) {
 		"exported, shadowed": {encodeError(derived{Base{1}, 2}), "field A"},
 		"omitzero":           {encodeError(omitted{-1}), "field N"},
 		"changed zero":       {encodeError(ordinal(0)), "changed"},
-		"unexported time":    {encodeError(struct{ at time.Time }{time.Unix(1, 0)}), "field at"},
+		"unexported time":    {encodeError(struct{ at time.Time }{time.Unix(1, 0)}), "at: it is"},
 		"embedded integer":   {encodeError(struct{ int }{1}), "not exported"},
 		"first integer":      {encodeError[any]([]uint64{math.MaxUint64, 1}), "rounded"},
 		"NaN beside a time":  {encodeError(measured{X: math.NaN()}), "NaN"},
@@ -223,12 +226,20 @@ func (w *wrapper) UnmarshalJSONFrom(d *jsontext.Decoder) error {
 	return jsonv2.UnmarshalDecode(d, &w.inner)
 }
 
+type writeOnly struct{ n int }
+
+func (w writeOnly) MarshalJSON() ([]byte, error) { return json.Marshal(map[string]int{"n": w.n}) }
+
 func embed[E any](inner E) error { return encodeError([]inlined[int, E]{{Inner: inner}}) }
 
 func TestJSONKnowsGo127(t *testing.T) {
 	type priced struct {
 		money
 		Item string
+	}
+	type outranked struct {
+		money
+		binaryKey
 	}
 	otherZero := time.Time{}.In(time.FixedZone("", 0))
 	const accepted, dropped = "<nil>", "dropped"
@@ -248,6 +259,12 @@ func TestJSONKnowsGo127(t *testing.T) {
 		"key of a field":    {embed(map[string]int{"id": 1}), dropped},
 		"embedded JSON":     {embed(jsontext.Value(`{"a": 1}`)), accepted},
 		"member of a field": {embed(jsontext.Value(`{"a":1,"ID":1}`)), dropped},
+		"inlined money":     {embed(money{1}), "field cents"},
+		"outranked":         {encodeError(outranked{binaryKey: binaryKey{"a"}}), dropped},
+		"normalized":        {encodeError(withID[folded]{"K"}), accepted},
+		"not addressable":   {encodeError(withID[boxed]{boxed{1}}), "field n"},
+		"only written":      {encodeError[any](withID[writeOnly]{writeOnly{1}}), accepted},
+		"hidden JSON":       {embed(withID[jsontext.Value]{jsontext.Value(`1`)}), "field ID"},
 		"other zero":        {encodeError(withID[time.Time]{otherZero}), accepted},
 	} {
 		if !strings.Contains(fmt.Sprint(c.err), c.want) {
@@ -273,11 +290,13 @@ func TestJSONUnknownFields(t *testing.T) {
 		Exact int `json:"exact,case:strict"`
 		Own   wrapper
 		Pair  [1]int
+		Rate  float64 `json:",omitempty"`
 	}
 	for text, unknown := range map[string]string{
 		`{"Key":"k"}`: "", // from an older version
 		`{"key":"k","A":0,"B":"","C":null,"D":false,"E":[],"F":{"G":0}} `: "",
 		`{"Key":"k","EXACT":0,"Pair":[1,2]}`:                              "",
+		`{"Key":"k","Rate":0.0}`:                                          "",
 		`{"Key":"k","EXACT":5}`:                                           "EXACT",
 		`{"Key":"k","Own":{"X":5}}`:                                       "X",
 		`{"Key":"k","TTL":5}`:                                             "TTL",

@@ -3,6 +3,7 @@ package session
 import (
 	"encoding/json"
 	"encoding/json/jsontext"
+	"errors"
 	"strings"
 	"testing"
 	"time"
@@ -20,6 +21,15 @@ type oddEqual struct{ N int }
 
 func (oddEqual) MarshalJSON() ([]byte, error) { return []byte("{}"), nil }
 func (oddEqual) Equal(int) bool               { return true }
+
+// halfOwn has an Equal too, but JSON writes only its time.
+type halfOwn struct {
+	time.Time
+	N int
+}
+
+func (*halfOwn) UnmarshalJSON([]byte) error { return nil }
+func (halfOwn) Equal(halfOwn) bool          { return true }
 
 type hiddenTime struct{ at time.Time }
 
@@ -43,6 +53,7 @@ func TestSameResults(t *testing.T) {
 		"an empty number":      {json.Number(""), json.Number("0"), false},
 		"other bytes":          {[]byte{1}, []byte{2}, false},
 		"another key":          {map[int]int{1: 1}, map[int]int{2: 1}, false},
+		"a promoted encoder":   {halfOwn{N: 1}, halfOwn{}, false},
 		"a time":               {now, now.Round(0), true},
 		"an unexported time":   {hiddenTime{now}, hiddenTime{}, false},
 		"Equal without JSON":   {folded{"A"}, folded{"a"}, false},
@@ -72,12 +83,22 @@ type streamed int
 
 func (streamed) MarshalJSONTo(e *jsontext.Encoder) error { return e.WriteToken(jsontext.True) }
 
+// refusing is written as null, and cannot be read.
+type refusing struct{}
+
+func (refusing) MarshalJSONTo(e *jsontext.Encoder) error { return e.WriteToken(jsontext.Null) }
+
+func (*refusing) UnmarshalJSONFrom(*jsontext.Decoder) error { return errors.New("refused") }
+
 // Release 12 notes this result too.
 func TestUnreadableResultOfGo127IsNoted(t *testing.T) {
 	if _, isAltered := marshal(&stored[streamed]{value: 1}); !isAltered {
 		t.Error("it is not noted")
 	}
 	isForgotten(t, streamed(1))
+	if _, isAltered := marshal(&stored[refusing]{}); isAltered {
+		t.Error("null is noted")
+	}
 }
 
 // A restore notices this loss by itself, so the snapshot stays that of release 11.

@@ -11,6 +11,7 @@ import (
 type place struct {
 	typ           reflect.Type
 	isAddressable bool
+	isInlined     bool // see jsontype.IsInlined
 }
 
 // checkExported returns an error if encoding/json would silently leave out a field of a type.
@@ -23,11 +24,11 @@ func (p place) check(visited map[place]bool) error {
 	visited[p] = true
 	switch p.typ.Kind() {
 	case reflect.Pointer, reflect.Slice:
-		return place{p.typ.Elem(), true}.check(visited)
+		return place{typ: p.typ.Elem(), isAddressable: true, isInlined: p.isInlined}.check(visited)
 	case reflect.Array:
-		return place{p.typ.Elem(), p.isAddressable}.check(visited)
+		return place{typ: p.typ.Elem(), isAddressable: p.isAddressable}.check(visited)
 	case reflect.Map:
-		return place{p.typ.Elem(), false}.check(visited)
+		return place{typ: p.typ.Elem()}.check(visited)
 	case reflect.Struct:
 		for field := range p.typ.Fields() {
 			if err := p.checkField(field, visited); err != nil {
@@ -46,7 +47,7 @@ func (p place) checkField(f reflect.StructField, visited map[place]bool) error {
 		return fmt.Errorf("field %s of %v must be exported: commands and results are stored as JSON",
 			f.Name, p.typ)
 	}
-	return place{f.Type, p.isAddressable}.check(visited)
+	return place{f.Type, p.isAddressable, jsontype.IsInlined(p.typ, f)}.check(visited)
 }
 
 // marshalsItself reports whether a type's own method writes all of it. An older method always
@@ -56,6 +57,6 @@ func (p place) marshalsItself() bool {
 		return true
 	}
 	own := jsontype.MethodsOf(p.typ)
-	isCalled := own.Encodes && (p.isAddressable || !own.NeedsAddress)
+	isCalled := own.Encodes && !p.isInlined && (p.isAddressable || !own.NeedsAddress)
 	return isCalled && !own.IsEncoderPromoted
 }

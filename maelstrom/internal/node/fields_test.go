@@ -65,6 +65,9 @@ func TestFieldsThatJSONWouldLoseAreRejected(t *testing.T) {
 		{struct{ From [1]account }{}, false},
 		{&map[string]account{}, false},
 		{struct {
+			Price *money `json:",embed"`
+		}{}, false},
+		{struct {
 			Cache hidden `json:"-"`
 		}{}, true},
 	} {

@@ -92,7 +92,7 @@ func (r *results) load(s storedResult) (any, error) {
 // omittedField returns the name of a field in v that is set and has the tag json:"-", or "". Of
 // several names it returns the greatest, so that the order of a map does not matter.
 func omittedField(v reflect.Value) (name string) {
-	if !v.IsValid() || (place{v.Type(), v.CanAddr()}).marshalsItself() {
+	if !v.IsValid() || (place{typ: v.Type(), isAddressable: v.CanAddr()}).marshalsItself() {
 		return ""
 	}
 	switch v.Kind() {

@@ -140,7 +140,7 @@ func (c comparison) equalMethod(v reflect.Value) (method reflect.Value, ok bool)
 func (c comparison) compareReferences(sent, got reflect.Value) error {
 	switch {
 	case sent.IsNil():
-		return changedUnless(got.IsNil() || !c.isStrict)
+		return changedUnless(got.IsNil())
 	case got.IsNil() || sent.Elem().Type() != got.Elem().Type():
 		if c.isStrict || sent.Kind() == reflect.Pointer {
 			return errChanged
@@ -159,14 +159,16 @@ func (c comparison) compareReferences(sent, got reflect.Value) error {
 func (c comparison) compareFields(sent, got reflect.Value) error {
 	for i := range sent.NumField() {
 		f := sent.Type().Field(i)
-		if err := c.compareField(f, sent.Field(i), got.Field(i)); err != nil {
+		if err := c.compareField(sent.Type(), f, sent.Field(i), got.Field(i)); err != nil {
 			return fmt.Errorf("field %s: %w", f.Name, err)
 		}
 	}
 	return nil
 }
 
-func (c comparison) compareField(f reflect.StructField, sent, got reflect.Value) error {
+func (c comparison) compareField(
+	parent reflect.Type, f reflect.StructField, sent, got reflect.Value,
+) error {
 	isEmbeddedStruct := f.Anonymous && f.Type.Kind() == reflect.Struct
 	switch {
 	case c.isStrict:
@@ -174,7 +176,9 @@ func (c comparison) compareField(f reflect.StructField, sent, got reflect.Value)
 		return nil
 	case !f.IsExported() && !isEmbeddedStruct:
 		return errors.New(`it is not exported; export it, or give it the tag json:"-"`)
-	case f.IsExported() && isWithheld(f, sent, got):
+	case jsontype.IsInlined(parent, f) && reflect.Indirect(got).IsValid():
+		return c.compareFields(reflect.Indirect(sent), reflect.Indirect(got))
+	case isWithheld(f, sent, got):
 		return errChanged
 	}
 	return c.compare(sent, got)
@@ -189,7 +193,7 @@ func isWithheld(f reflect.StructField, sent, got reflect.Value) bool {
 	if !got.IsZero() || !isTrusted(sent) || !jsontype.MethodsOf(f.Type).Decodes {
 		return false
 	}
-	return textOf(sent) != textOf(got) // a type may have several forms of zero
+	return !f.IsExported() || textOf(sent) != textOf(got) // a type may have several forms of zero
 }
 
 var rawType = reflect.TypeFor[jsontext.Value]()
