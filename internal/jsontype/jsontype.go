@@ -1,5 +1,5 @@
 // Package jsontype says how package encoding/json treats a type: whether it has its own encoding,
-// and which members of an object it stores.
+// which members and fields it stores, and whether it would lose any.
 package jsontype
 
 import (
