@@ -47,10 +47,8 @@ type Settings struct {
 	// (snapshots.go): by default 10,000 entries or 16 MiB. The log must also have grown by an
 	// eighth of the state's size. TrailingBytes is how much of the log is kept for slow followers
 	// after a snapshot: by default 1 MiB, and at least an eighth of the state's size. Package
-	// driver also takes a snapshot when the state has halved, if that frees SnapshotBytes/16,
-	// unless SnapshotEntries is a million or more and no snapshot has been due since the start. To
-	// turn snapshots off, set SnapshotEntries to a million or more, and SnapshotBytes beyond what
-	// the log will reach.
+	// driver also takes a snapshot when the state has halved, if that frees SnapshotBytes/16. To
+	// turn snapshots off, set both beyond what the log will reach.
 	SnapshotEntries int
 	SnapshotBytes   int
 	TrailingBytes   int

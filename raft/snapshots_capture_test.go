@@ -2,8 +2,6 @@ package raft
 
 import (
 	"testing"
-
-	"maelraft/raft/core"
 )
 
 // newCapturingNode returns a follower, and the snapshot at index 2 that it has asked for.
@@ -74,43 +72,5 @@ func TestFailedCaptureAdmitsCommands(t *testing.T) {
 	s.proposeBytes(1)
 	if got := s.take().Outcomes; len(got) > 0 {
 		t.Errorf("after it has failed: %+v", got)
-	}
-}
-
-func TestCaptureBecomesOverdue(t *testing.T) {
-	sized := func(bytes int) []Entry {
-		return []Entry{{Command: make([]byte, bytes), Request: core.RequestID{Node: "n1"}}}
-	}
-	for what, c := range map[string]struct {
-		entries     []Entry
-		isRequested bool
-		want        int
-	}{
-		"too few entries": {make([]Entry, 2*overdueEntries-1), false, 0},
-		"enough entries":  {make([]Entry, 2*overdueEntries), false, 2 * overdueEntries},
-		"too few bytes":   {sized(5000), false, 0},
-		"enough bytes":    {sized(5000 * overdueBytes), false, 1},
-		"a request":       {make([]Entry, 2), true, 2},
-	} {
-		s := soloFrom(t, Settings{SnapshotEntries: 2, SnapshotBytes: 5000}, Saved{})
-		b := s.extend(1, c.entries...).take()
-		if c.isRequested {
-			s.node.RequestSnapshot()
-		}
-		if _, got := s.node.OverdueLog(); b.Capture == nil || len(got) != c.want {
-			t.Errorf("%s: %d entries are overdue for %+v", what, len(got), b.Capture)
-		}
-	}
-}
-
-// The leader's snapshot discards the entries of an outstanding capture.
-func TestOvertakenCaptureIsNotOverdue(t *testing.T) {
-	s, _ := newCapturingNode(t)
-	s.stepIn(1, "n1", snapshotAt(9, 1))
-	for _, when := range []string{"before", "after"} {
-		if _, got := s.node.OverdueLog(); len(got) > 0 {
-			t.Errorf("%s the leader's snapshot is durable, %+v are overdue", when, got)
-		}
-		s.take()
 	}
 }

@@ -46,21 +46,3 @@ func TestLongSnapshotIsRetriedLater(t *testing.T) {
 		t.Errorf("after attempts of 12 seconds, the node pauses for %v", got)
 	}
 }
-
-// An attempt may have failed because the snapshot was not overdue, so one more follows when it is.
-func TestOverdueSnapshotIsRetriedAtOnce(t *testing.T) {
-	s := soloFrom(t, Settings{SnapshotBytes: 10_000}, Saved{})
-	for i, c := range []struct {
-		bytes   int
-		isTried bool
-	}{{15_000, true}, {1, false}, {5000, true}, {1, false}} {
-		e := Entry{Command: make([]byte, c.bytes)}
-		e.Request.Node = "n1"
-		if isTried := s.extend(1, e).take().Capture != nil; isTried != c.isTried {
-			t.Fatalf("after entry %d, the node asks for a capture: %t", i+1, isTried)
-		}
-		if c.isTried {
-			s.node.Captured(s.now, Snapshot{})
-		}
-	}
-}

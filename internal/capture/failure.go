@@ -35,7 +35,7 @@ func recovered(value any) error {
 		return passedOn // by a wrapper, with the stack of the wrapped machine
 	}
 	if err, ok := value.(error); ok && errors.Is(err, ErrLoss) {
-		return err // passed on likewise, but the machine has not panicked
+		return err // the machine has not panicked
 	}
 	return &Panic{value, debug.Stack()}
 }

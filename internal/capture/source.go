@@ -6,27 +6,20 @@
 //   - The bytes that the machine returns are copied at once, so it may return its own slice.
 //   - A panic fails only that capture.
 //
-// A [Source] begins a capture, and its [State] writes the bytes. loss.go fails a capture that
-// omits state, and empty.go decides whether zero bytes are a state. merge.go fails a Restore that
-// keeps old state. spill.go keeps a stream that cannot be written yet, and spills.go has it give
-// way to the log and the snapshots.
+// A [Source] begins a capture, and its [State] writes the bytes. methods.go decides whether the
+// machine is stored as JSON, and loss.go has the two rules for one that stores itself. spill.go
+// keeps a stream that cannot be written yet, and spills.go has it give way to the log and the
+// snapshots.
 package capture
 
 import (
 	"bytes"
 	"io"
-	"reflect"
 	"sync/atomic"
 	"time"
 
 	"maelraft/internal/optional"
 )
-
-// Machine has the methods of driver.StateMachine that concern snapshots.
-type Machine interface {
-	Snapshot() []byte
-	Restore(state []byte) error
-}
 
 // Capturer is driver.Capturer.
 type Capturer interface {
@@ -52,70 +45,50 @@ type Adapter interface {
 }
 
 // Source captures the state of one machine. Its fields must be set before the first capture, and
-// Bind and the three forms of Begin called only where the methods of the machine may be.
+// the machine captured and restored only where its own methods may be called.
 type Source struct {
 	// Spills keep the large streams that cannot be written yet.
 	Spills Spills
 	// Stopping, once it is closed, interrupts a stream that is being detached. It may be nil.
 	Stopping <-chan struct{}
-	// Empty decides on captures of zero bytes. If it is nil, they are valid.
-	Empty *EmptyCheck
 
-	machine  Machine
+	machine  Snapshotter
 	capturer Capturer // nil unless package optional allows it, like streamer
 	streamer Streamer
 	isOurs   bool
 	wrapped  *Source
 
-	loss      *lossCheck // nil if the machine is ours
-	extension *extension // nil unless it is ours, but has a user's fields
-	restoring restoring
+	omission   *omission // nil if that rule cannot apply
+	hasApplied bool
 
 	alive   atomic.Pointer[State] // nil if the machine is ours
 	blocked atomic.Int64          // see Blocked
 }
 
-// Of returns a Source for a machine, which must have no other.
-func Of(m Machine) *Source {
+// Of returns a Source for a machine, which must be unused and have no other. It fails as MethodsOf
+// does.
+func Of(m any) (*Source, error) {
 	if adapter, ok := m.(Adapter); ok {
-		return adapter.AdaptedSource()
+		return adapter.AdaptedSource(), nil
 	}
-	s := &Source{}
-	s.Bind(m)
-	return s
-}
-
-// Bind sets the machine of a Source. A new machine must be in its initial state.
-func (s *Source) Bind(m Machine) {
-	isOther := reflect.TypeOf(m) != reflect.TypeOf(s.machine)
-	s.bindMethods(m)
-	if !isOther {
-		return
+	methods, err := MethodsOf(m)
+	if err != nil {
+		return nil, err
 	}
-	s.loss = nil
-	s.extension = nil
-	if !s.isOurs {
-		s.loss = newLossCheck(m, s.capturer != nil || s.streamer != nil)
-	} else if s.wrapped == nil {
-		s.extension = extensionOf(m)
-	}
-}
-
-// unchecked returns a Source for the captures that the checks themselves make of a machine.
-func (s *Source) unchecked(m Machine) *Source {
-	plain := &Source{Stopping: s.Stopping}
-	plain.bindMethods(m)
-	return plain
-}
-
-func (s *Source) bindMethods(m Machine) {
-	s.machine, s.isOurs, s.wrapped = m, false, nil
+	s := &Source{machine: methods}
 	s.capturer, _ = optional.As[Capturer](m)
 	s.streamer, _ = optional.As[Streamer](m)
 	if ours, ok := optional.As[Ours](m); ok {
-		s.isOurs, s.wrapped = true, ours.WrappedSource()
+		s.isOurs = true
+		s.wrapped = ours.WrappedSource()
+	} else {
+		s.omission = omissionOf(m)
 	}
+	return s, nil
 }
+
+// NoteApply precedes each call of the machine's Apply.
+func (s *Source) NoteApply() { s.hasApplied = true }
 
 // Innermost returns the Source of the machine inside all of our wrappers.
 func (s *Source) Innermost() *Source {
@@ -137,16 +110,6 @@ func (s *Source) IsExclusive() bool {
 	return !s.isOurs && (s.capturer != nil || s.streamer != nil)
 }
 
-// offEntries is the least Settings.SnapshotEntries that is taken to mean "never". The settings have
-// no switch, so programs turn snapshots off with a threshold that they do not expect to reach.
-const offEntries = 1_000_000
-
-// SnapshotsAreOff reports whether a user with this Settings.SnapshotEntries expects no call of
-// Snapshot, which may then be a stub. That holds until the node has a new snapshot after all.
-func (s *Source) SnapshotsAreOff(snapshotEntries int) bool {
-	return !s.IsOurs() && snapshotEntries >= offEntries
-}
-
 // Alive returns the capture for which Begin would wait, or nil.
 func (s *Source) Alive() *State { return s.Innermost().alive.Load() }
 
@@ -158,28 +121,29 @@ func (s *Source) Blocked() time.Duration { return time.Duration(s.blocked.Load()
 // Alive.
 func (s *Source) Begin(mayStream bool) *State {
 	return s.begin(func(c *State) {
-		streams := mayStream && s.streamer != nil
-		if streams || s.capturer != nil {
-			c.err = s.checkBeforeCapture(mayStream)
-		}
 		switch {
-		case c.err != nil:
-		case streams:
+		case mayStream && s.streamer != nil:
 			c.setStream(s.streamer.CaptureStream())
+			if c.err == nil {
+				c.stream = s.omission.checking(c.stream, c.hasApplied)
+			}
 		case s.capturer != nil:
 			if c.appendTo = s.capturer.Capture(); c.appendTo == nil {
 				c.err = errNoFunction
 			}
 		default:
 			c.bytes = bytes.Clone(s.machine.Snapshot())
-			if s.loss != nil {
-				c.err = s.loss.check(s, c.bytes, mayStream)
-			}
-			if c.err == nil {
-				c.err = c.checkSize(int64(len(c.bytes)))
-			}
+			c.err = s.check(c.bytes)
 		}
 	})
+}
+
+// check returns an error if a snapshot of the current state breaks a rule of loss.go.
+func (s *Source) check(snapshot []byte) error {
+	if snapshot == nil {
+		return errNil
+	}
+	return s.omission.check(snapshot, s.hasApplied)
 }
 
 // BeginSized is Begin with streaming, for a caller that writes the size before the bytes. The
@@ -206,18 +170,11 @@ func (s *Source) begin(callMachine func(*State)) *State {
 	if previous := s.alive.Load(); previous != nil {
 		previous.Detach()
 	}
-	c := &State{source: s, isOurs: s.isOurs, isCurrent: true, ended: make(chan struct{})}
-	if s.Empty != nil {
-		c.purpose = s.Empty.purpose
-	}
+	c := &State{source: s, isOurs: s.isOurs, hasApplied: s.hasApplied, ended: make(chan struct{})}
 	start := time.Now()
 	if err := try(func() { callMachine(c) }); err != nil {
 		c.err = err
 	}
-	if s.Empty != nil && s.Empty.isExpected.Swap(false) {
-		c.Detach()
-	}
-	c.isCurrent = false
 	s.blocked.Store(int64(time.Since(start)))
 	if !s.isOurs && (c.stream != nil || c.appendTo != nil) {
 		s.alive.Store(c)

@@ -15,7 +15,7 @@ type (
 	ownStream       struct{ *kv.Store }
 	reusesItsResult struct {
 		*kv.Store
-		buffer []byte
+		buffer []byte `json:"-"`
 	}
 )
 
@@ -27,6 +27,15 @@ func (r reusesItsResult) Capture() func([]byte) []byte {
 	return func([]byte) []byte { return r.buffer }
 }
 
+func sourceOf(t *testing.T, machine any) *capture.Source {
+	t.Helper()
+	source, err := capture.Of(machine)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return source
+}
+
 func TestAMachineIsOursIfAllItsCapturesAre(t *testing.T) {
 	store := kv.New()
 	for m, want := range map[session.Inner[kv.Command, kv.Result]]bool{
@@ -34,14 +43,14 @@ func TestAMachineIsOursIfAllItsCapturesAre(t *testing.T) {
 		ownSnapshot{store}: false, ownStream{store}: false, &reusesItsResult{Store: store}: false,
 	} {
 		wrapped, _ := session.New(m, nil, session.Limits{})
-		if capture.Of(m).IsOurs() != want || capture.Of(wrapped).IsOurs() != want {
+		if sourceOf(t, m).IsOurs() != want || sourceOf(t, wrapped).IsOurs() != want {
 			t.Errorf("%T: want %t", m, want)
 		}
 	}
 }
 
 func TestACaptureEndsBeforeTheNextBegins(t *testing.T) {
-	source := capture.Of(reusesItsResult{buffer: []byte{0}})
+	source := sourceOf(t, reusesItsResult{buffer: []byte{0}})
 	for i, state := range []*capture.State{source.Begin(false), source.Begin(false)} {
 		if got, err := state.Append(nil); err != nil || int(got[0]) != i+1 {
 			t.Errorf("capture %d has %v: %v", i+1, got, err)
@@ -53,13 +62,13 @@ func TestACaptureEndsBeforeTheNextBegins(t *testing.T) {
 }
 
 func TestNilFunctionIsNoEmptyState(t *testing.T) {
-	if capture.Of(ownStream{}).Begin(true).IsEmpty() {
+	if sourceOf(t, ownStream{}).Begin(true).IsEmpty() {
 		t.Error("the capture has succeeded")
 	}
 }
 
 func TestStopInterruptsADetachedStream(t *testing.T) {
-	source, stopping := capture.Of(kv.New()), make(chan struct{})
+	source, stopping := sourceOf(t, kv.New()), make(chan struct{})
 	source.Stopping = stopping
 	state := source.Begin(true)
 	close(stopping)

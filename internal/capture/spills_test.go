@@ -21,7 +21,7 @@ import (
 const tableBytes = 2 << 20
 
 // table streams a state that needs a file.
-type table struct{ source capture.Source }
+type table struct{ source *capture.Source }
 
 func (*table) Apply(raft.Index, string) int    { return 0 }
 func (*table) Query(string) int                { return 0 }
@@ -36,7 +36,7 @@ func (*table) CaptureStream() func(io.Writer) error {
 // exposed wraps a table, as sessions do, so that the test can reach its spills.
 type exposed struct{ *table }
 
-func (e exposed) WrappedSource() *capture.Source { return &e.source }
+func (e exposed) WrappedSource() *capture.Source { return e.source }
 
 func (e exposed) CaptureStream() func(io.Writer) error {
 	state := e.source.Begin(true)
@@ -129,7 +129,7 @@ func startTightCluster(t *testing.T, isQuota bool) *tightCluster {
 			t.Fatal(err)
 		}
 		machine := &table{}
-		machine.source.Bind(machine)
+		machine.source = sourceOf(t, machine)
 		disk := &tightDisk{Storage: storage, spills: &machine.source.Spills, isQuota: isQuota}
 		disk.spills.SetFree(disk.free)
 		node, err := driver.Start(driver.Options[string, int]{

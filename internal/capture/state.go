@@ -16,10 +16,9 @@ var (
 // State is a captured state. One goroutine reads it once, with Append or Write. Any other may call
 // Detach and Ended.
 type State struct {
-	source    *Source
-	isOurs    bool
-	purpose   purpose
-	isCurrent bool // Begin has not returned, so the machine still has this state
+	source     *Source
+	isOurs     bool
+	hasApplied bool // the machine had applied a command
 
 	// The first goroutine to claim the capture calls the machine's function, and then closes ended.
 	// The others use the fields below only after that.
@@ -82,7 +81,7 @@ func (c *State) keep(probed io.Writer) {
 	switch {
 	case stream != nil:
 		c.spill, c.err = c.source.Spills.begin(), errExited
-		if c.err = c.callStream(stream, &Writer{To: probing{c.spill, probed}}); c.err != nil {
+		if c.err = (&Writer{To: probing{c.spill, probed}}).receive(stream); c.err != nil {
 			c.spill.close()
 		}
 	case appendTo != nil:
@@ -116,7 +115,7 @@ func (c *State) Write(w *Writer) (err error) {
 	var isWritten bool
 	c.claim(func() {
 		if isWritten = c.stream != nil; isWritten {
-			err = c.callStream(c.stream, w)
+			err = w.receive(c.stream)
 		} else {
 			c.keep(w)
 		}
@@ -133,27 +132,34 @@ func (c *State) Write(w *Writer) (err error) {
 	return err
 }
 
-func (c *State) callStream(stream func(io.Writer) error, w *Writer) error {
-	before := w.Bytes
-	if err := w.receive(stream); err != nil {
-		return err
+// IsEmpty reports whether the machine gives no bytes. It stops a stream at its first.
+func (c *State) IsEmpty() bool {
+	err := c.Write(&Writer{To: noRoom{}})
+	return err == nil || err == errNil
+}
+
+// noRoom is a writer that fails at the first byte.
+type noRoom struct{}
+
+func (noRoom) Write(b []byte) (int, error) {
+	if len(b) > 0 {
+		return 0, io.ErrShortWrite
 	}
-	return c.checkSize(w.Bytes - before)
+	return 0, nil
 }
 
 func (c *State) callAppend(appendTo func([]byte) []byte, to []byte) (state []byte, err error) {
+	if to == nil {
+		to = []byte{} // so that an empty state does not give nil
+	}
 	if err := try(func() { state = appendTo(to) }); err != nil {
 		return nil, err
+	}
+	if state == nil {
+		return nil, errNil
 	}
 	if !c.isOurs {
 		state = bytes.Clone(state) // the next capture may reuse it
 	}
-	return state, c.checkSize(int64(len(state) - len(to)))
-}
-
-func (c *State) checkSize(size int64) error {
-	if size == 0 && c.source.Empty != nil {
-		return c.source.Empty.check(c)
-	}
-	return nil
+	return state, c.source.omission.check(state[min(len(to), len(state)):], c.hasApplied)
 }

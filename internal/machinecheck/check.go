@@ -8,12 +8,15 @@
 package machinecheck
 
 import (
+	"bytes"
 	"errors"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 
+	"maelraft/internal/capture"
 	"maelraft/raft/session"
 )
 
@@ -76,7 +79,36 @@ func Check[C, R any](t *testing.T, s Subject[C, R]) error {
 		return errors.New("nothing to check: no request changes the snapshot; either no write\n" +
 			"has an effect, or Snapshot omits it, as it may an unexported field")
 	}
+	if err := checkAsNode(s); err != nil {
+		return errors.New("a node would keep its log:\n  " + strings.Join(wrapped(err), "\n  "))
+	}
 	return nil
+}
+
+// checkAsNode returns the error with which a node would fail the first or the last snapshot. The
+// others only show whether the machine has an encoding of its own.
+func checkAsNode[C, R any](s Subject[C, R]) error {
+	machine := s.New()
+	source, err := capture.Of(machine)
+	if err != nil {
+		return err
+	}
+	snapshot := func() error {
+		_, err := source.Begin(false).Append(nil)
+		return err
+	}
+	if err = snapshot(); err != nil {
+		return err
+	}
+	for _, request := range s.Requests {
+		if !request.IsRead {
+			command, _ := s.Decode(bytes.Clone(request.Entry)) // it has been decoded before
+			source.NoteApply()
+			machine.Apply(command)
+			err = snapshot()
+		}
+	}
+	return err
 }
 
 // pass is one order of the requests, and what the first copy has made of it. A position in a pass

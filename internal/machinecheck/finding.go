@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 	"unicode/utf8"
+
+	"maelraft/internal/base/printable"
 )
 
 // The likely causes. Their lines fit into 80 columns below the indentation of go test.
@@ -33,8 +35,8 @@ const (
 	causeSnapshotWrites = "Snapshot changes the state: the other copy took no snapshots."
 	causeSnapshotVaries = "Snapshot gives other bytes for the same state, for example in the\n" +
 		"order of a map."
-	causeEmpty = "Restore rejects zero bytes, so a node takes this snapshot for a\n" +
-		"failure. Snapshot may have dropped an error."
+	causeEmpty = "Restore rejects zero bytes, so a node could not start from this\n" +
+		"snapshot. Snapshot may have dropped an error."
 	causeForgets = "Snapshot or Restore omits a part of the state, such as an unexported\n" +
 		"field: the other copy was restored from a snapshot."
 	causeMerges = " keeps a part of the old state: the other copy had one.\n" +
@@ -81,6 +83,9 @@ func (f *finding) Error() string {
 	}
 	return strings.Join(lines, "\n")
 }
+
+// wrapped returns an error as lines of evidence.
+func wrapped(err error) []string { return printable.Screen{Columns: lineRunes}.Wrap(err.Error()) }
 
 // numbers lists the numbers of the last requests.
 func numbers(requests []Request) string {

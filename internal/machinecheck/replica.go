@@ -3,7 +3,10 @@ package machinecheck
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
+
+	"maelraft/internal/capture"
 )
 
 // retries is how often a call is repeated to see whether its result varies. The order of a Go map
@@ -22,6 +25,7 @@ type replica[C, R any] struct {
 	*pass[C, R]
 	variant[C, R]
 	machine       Machine[C, R]
+	state         capture.Snapshotter // of the machine
 	position      int
 	calling       string        // the subject's function that was called last
 	seen          []observation // by position
@@ -38,6 +42,9 @@ func (r *replica[C, R]) run() (f *finding) {
 			f = p
 		default:
 			f = r.finding(r.calling+" panics", r.cause, clip(fmt.Sprint(p)), panicSite())
+			if err, ok := p.(error); ok && errors.Is(err, capture.ErrLoss) {
+				f = r.finding("a snapshot fails", "", wrapped(err)...)
+			}
 		}
 	}()
 	if r.before != nil {
@@ -58,6 +65,10 @@ func (r *replica[C, R]) run() (f *finding) {
 func (r *replica[C, R]) renew() {
 	r.calling = "New"
 	r.machine = r.New()
+	var err error
+	if r.state, err = capture.MethodsOf(r.machine); err != nil {
+		panic(r.finding("a node would refuse the machine", "", wrapped(err)...))
+	}
 }
 
 // decode returns a command that shares no memory with those of other copies, and its entry.
@@ -108,7 +119,7 @@ func (r *replica[C, R]) snapshot() []byte {
 		finish()
 	}
 	r.calling = "Snapshot"
-	return r.machine.Snapshot()
+	return r.state.Snapshot()
 }
 
 // observe completes and checks the observation at the current position.
@@ -133,7 +144,7 @@ func (r *replica[C, R]) recordSnapshot(o observation) {
 		r.later(func() {
 			r.renew()
 			r.calling = "Restore"
-			if r.machine.Restore([]byte{}) != nil {
+			if r.state.Restore([]byte{}) != nil {
 				panic(r.finding("Snapshot returns no bytes", causeEmpty))
 			}
 		})

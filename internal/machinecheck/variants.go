@@ -44,7 +44,7 @@ func (p *pass[C, R]) variants() [][]variant[C, R] {
 
 	machine := p.New()
 	if _, ok := driver.Optional[driver.Capturer](machine); ok {
-		groups = append(groups, p.capturing("Capture", capture[C, R]))
+		groups = append(groups, p.capturing("Capture", captureBytes[C, R]))
 	}
 	if _, ok := driver.Optional[driver.Streamer](machine); ok {
 		groups = append(groups, p.capturing("CaptureStream", captureStream[C, R]))
@@ -108,7 +108,7 @@ func (p *pass[C, R]) atOtherTimes() (variants []variant[C, R]) {
 type restoreFunc[C, R any] func(r *replica[C, R], snapshot []byte) error
 
 func restoreBytes[C, R any](r *replica[C, R], snapshot []byte) error {
-	return r.machine.Restore(snapshot)
+	return r.state.Restore(snapshot)
 }
 
 func restoreStream[C, R any](r *replica[C, R], snapshot []byte) error {
@@ -188,7 +188,7 @@ func (p *pass[C, R]) atOnePosition(
 // captureFunc captures a machine's state in one of the two ways. Its result serializes that state.
 type captureFunc[C, R any] func(r *replica[C, R]) func(io.Writer) error
 
-func capture[C, R any](r *replica[C, R]) func(io.Writer) error {
+func captureBytes[C, R any](r *replica[C, R]) func(io.Writer) error {
 	const prefix = "sessions:" // a node passes its own part of the snapshot
 	appendTo := r.machine.(driver.Capturer).Capture()
 	return func(w io.Writer) error {

@@ -3,37 +3,6 @@
 // docs/library/services.md has a complete program, and package servicetest tests a Service. The
 // built-in workloads in maelstrom/internal/node/builtin are services too, and pncounter.go is the
 // simplest.
-//
-// # Snapshots of zero bytes
-//
-// Restore must accept all that Snapshot returns, which may be an empty slice. A correct machine
-// needs to know no more. The rest of this section says how a node guards against a faulty one.
-//
-// Zero bytes may be an empty state, or come from a Snapshot that has dropped an error. Such a
-// snapshot fails if the machine's fields have data. If they show none, the node keeps its log and
-// its previous snapshot, says so once in its log output, and calls Snapshot again every few
-// seconds. The data of a state that has shrunk to zero bytes stays on the disk meanwhile.
-// Zero bytes replace the log only in these cases:
-//
-//   - The log has twice the bytes at which a snapshot is due. By default that is 32 MiB, or a
-//     quarter of the previous snapshot if that is more.
-//   - The log has ten times the entries at which a snapshot is due, by default 100,000, and 1.25
-//     times the size of the previous snapshot.
-//   - The node has skipped a panic in Apply. Its undo may also pass zero bytes to Restore.
-//
-// Before the first such snapshot, the node tries once whether Restore accepts zero bytes. It uses
-// RestoreStream for that if the machine has it. A machine with Capture or CaptureStream needs a
-// further capture for that try, which follows within a few seconds or another 16 MiB of log.
-//
-//   - If the initial state has zero bytes and snapshots are on, the node tries them on the running
-//     machine. If Restore fails or leaves a state that has bytes, the node rebuilds the state from
-//     its previous snapshot and the log. Without a snapshot, it keeps the state that Restore has
-//     left. Backups and comparisons do not cause this try, and accept zero bytes before it.
-//   - Otherwise the node tries them on a second machine from New. It also does so for a backup or a
-//     comparison. If New panics or returns the same machine, the node only warns.
-//
-// If Restore rejects zero bytes, such snapshots and backups fail from then on, and the node keeps
-// its log.
 package service
 
 import (
@@ -47,18 +16,21 @@ import (
 
 // Machine is a state machine that turns commands C into results R, with the methods
 //
-//	Apply(command C) R          executes a Write
-//	Query(command C) R          answers a Read without changing the state
-//	Snapshot() []byte           returns the whole state
-//	Restore(state []byte) error replaces the whole state
+//	Apply(command C) R   executes a Write
+//	Query(command C) R   answers a Read without changing the state
 //
 // It must be deterministic: every node applies the same commands in the same order, and must arrive
-// at the same state. The node calls one method at a time. If Snapshot fails, it panics with the
-// error; the node then keeps its log.
+// at the same state. The node calls one method at a time.
 //
-// The node calls the methods as package driver describes. It also takes a snapshot at its start,
-// and several for some comparisons of the replicas. The commands restore and backup --offline make
-// the calls of a start, and the latter then applies the log.
+// The node stores the machine as JSON, and does not start if that would lose a field; see
+// driver.StateMachine. To store the state yourself, add the methods of driver.Snapshotter:
+//
+//	Snapshot() []byte             returns the whole state, or panics with an error
+//	Restore(state []byte) error   replaces the whole state
+//
+// The node calls the methods as package driver describes. It also takes several snapshots for some
+// comparisons of the replicas. The commands restore and backup --offline make the calls of a start,
+// and the latter then applies the log.
 //
 // A panic in Query, Decode, Reply or Local fails only that request. So release any mutex with
 // defer, or the node blocks for good.
@@ -103,8 +75,7 @@ type Service[C, R any] struct {
 	// Name identifies the service: letters, digits, '.', '_' and '-'. A node rejects the data
 	// directory and the peers of another service.
 	Name string
-	// New returns an empty state machine. A node calls it once at its start. It may call it once
-	// more, to find out whether a snapshot of zero bytes is valid; see the package comment.
+	// New returns an empty state machine. A node calls it once, at its start.
 	New func() Machine[C, R]
 	// Ops lists the request types. Any other type gets error 10.
 	Ops map[string]Kind

@@ -4,10 +4,12 @@ import (
 	"bufio"
 	"io"
 	"testing"
+
+	"maelraft/internal/capture"
 )
 
 // prober is a Streamer that makes many empty writes before its state, as package session does.
-type prober struct{ StateMachine[int, int] }
+type prober struct{ Snapshotter }
 
 func (prober) RestoreStream(io.Reader) error { return nil }
 
@@ -25,7 +27,8 @@ func (prober) CaptureStream() func(io.Writer) error {
 
 // A pipe turns each empty write into an empty read, and bufio gives up after 100 of those.
 func TestAStreamedBackupCanBeReadFromAPipe(t *testing.T) {
-	replica := &Replica[int, int]{Machine: prober{}, stored: &storedSnapshots{}, health: &health{}}
+	replica := &Replica[int, int]{stored: &storedSnapshots{}, health: &health{}}
+	replica.captures.source, _ = capture.Of(prober{})
 	r, w := io.Pipe()
 	defer r.Close()
 	go func() { w.CloseWithError(replica.writeBackup(w, replica.beginCapture())) }()

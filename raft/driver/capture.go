@@ -21,7 +21,7 @@ import (
 // skipped entry cannot, because they belong to one index.
 
 // ErrSnapshot means that the state machine could not write its state: it returned an error,
-// panicked, omitted a field, or wrote too many bytes. The error also wraps the cause. The storage
+// panicked, would lose state, or wrote too many bytes. The error also wraps the cause. The storage
 // is not at fault.
 var ErrSnapshot = errors.New("driver: the state machine failed to write its state")
 
@@ -43,9 +43,8 @@ func (d *Driver[C, R]) SnapshotErr() error {
 
 // captures is what a replica knows of the captures of its state.
 type captures struct {
-	source capture.Source  // belongs to the state machine's side
+	source *capture.Source // belongs to the state machine's side
 	spills *capture.Spills // of the user's machine; any goroutine may use them
-	probed *capture.Source // of the user's machine, or nil if snapshots are off
 	// backups counts those that wait for another capture. Backups and snapshots take turns, because
 	// either may be followed at once by another of its kind.
 	backups  atomic.Int32
@@ -68,27 +67,17 @@ func (c *captures) isSnapshotsTurn(now time.Duration) bool {
 	return now < time.Duration(c.turnEnds.Load())
 }
 
-func (r *Replica[C, R]) initCaptures(settings raft.Settings) {
+func (r *Replica[C, R]) initCaptures() {
 	inner := r.source().Innermost()
-	if !inner.SnapshotsAreOff(settings.SnapshotEntries) {
-		r.captures.probed = inner
-	}
 	r.captures.spills.Log = r.log
 	if s, ok := r.Storage.(interface{ SpillDir() string }); ok {
 		r.captures.spills.Dir = s.SpillDir()
 		capture.RemoveSpills(r.captures.spills.Dir)
 	}
-	if inner.Empty != nil {
-		inner.Empty.Log = r.log
-	}
 	r.captures.isBrief.Store(inner.IsOurs() || inner.IsExclusive()) // both serialize later
 }
 
-// source returns the source of Machine, which a replica's user may have replaced.
-func (r *Replica[C, R]) source() *capture.Source {
-	r.captures.source.Bind(r.Machine)
-	return &r.captures.source
-}
+func (r *Replica[C, R]) source() *capture.Source { return r.captures.source }
 
 // beginCapture captures the state with the methods that the node uses for its snapshots. It waits
 // for a capture that is alive.
@@ -112,20 +101,6 @@ func (r *Replica[C, R]) tryCapture(now func() time.Duration) *capture.State {
 	state := r.beginCapture()
 	r.captures.isBrief.Store(now()-began <= briefCapture)
 	return state
-}
-
-// probeSnapshot follows each batch of entries. It reports a Snapshot that omits state as soon as
-// the state shows that, because the first snapshot may be due only in production.
-func (r *Replica[C, R]) probeSnapshot(entries int) {
-	source := r.captures.probed
-	if source == nil || entries == 0 || r.ended() != nil {
-		return
-	}
-	if !source.ShouldProbe(entries) {
-		return
-	}
-	defer r.health.machine.enter(inSnapshot).leave()
-	r.health.probeEnded(checkCapture(source.Probe(r.stored != nil), 0, noLimit))
 }
 
 // inBackground passes a job to Background, or does it at once if that is nil.

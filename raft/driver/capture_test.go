@@ -23,7 +23,7 @@ var captureFaults = []string{"early panic", "late panic", "error"}
 // flaky is a counter whose captures fail while it has a fault.
 type flaky struct {
 	counter
-	fault atomic.Value
+	fault atomic.Value `json:"-"`
 }
 
 func (f *flaky) Capture() func([]byte) []byte {

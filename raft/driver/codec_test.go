@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"maelraft/raft"
 	"maelraft/raft/internal/jsoncodec"
 )
 
@@ -23,14 +24,25 @@ func TestPlainQueriesAreCopiedByAssignment(t *testing.T) {
 		t.Error("a type with a custom codec is decoded")
 	}
 
-	s := newSingle(t, &MemoryStorage{}, &tally{sum: 7})
+	settings := raft.Settings{ID: "a", Members: []raft.NodeID{"a"}}
+	s, err := NewReplica(settings, &MemoryStorage{}, &tally{Sum: 7}, Codec[int]{}, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.Send = func([]raft.Message) {}
 	s.Codec.Decode = func([]byte) (int, error) { t.Error("Decode was called"); return 0, nil }
 	var got int
 	s.Read(0, 0, time.Minute, func(sum int, _ error) { got = sum })
-	if err := s.step(); got != 7 || err != nil {
+	s.Node.Tick(time.Second)
+	if err := s.Drain(func() time.Duration { return time.Second }); got != 7 || err != nil {
 		t.Errorf("read %d, %v", got, err)
 	}
 }
+
+type tally struct{ Sum int }
+
+func (m *tally) Apply(_ raft.Index, n int) int { m.Sum += n; return m.Sum }
+func (m *tally) Query(int) int                 { return m.Sum }
 
 // writeOnly has a text that cannot be decoded.
 type writeOnly int

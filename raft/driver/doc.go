@@ -18,14 +18,13 @@
 //     is called again for the commands after the last snapshot.
 //   - Query: once for each read, at the node that serves it. [Driver.Backup] is one or more reads.
 //   - Snapshot: for a snapshot, a backup or a hash, to measure the state, before an entry of
-//     Options.SkipEntries, and before a restore of zero bytes. To check the machine, also after the
-//     first writes that set a field, and after Restore. [Capturer] and [Streamer] have methods that
-//     take its place.
+//     Options.SkipEntries, and before a restore of zero bytes. [Capturer] and [Streamer] have
+//     methods that take its place.
 //   - Restore: at the start, if there is a snapshot or a backup. On a running node, for each
 //     snapshot from the leader, and to undo a skipped command. The driver omits the call if both
-//     the snapshot and the state have zero bytes. The checks also call Restore and Snapshot on
-//     a twin: an empty copy of the machine, which shares only its loggers. Those calls run in
-//     goroutines of their own, for which the driver waits at least a second.
+//     the snapshot and the state have zero bytes.
+//   - The JSON methods in a machine that is no [Snapshotter]: in place of Snapshot and Restore, and
+//     once at the start, to record the initial values.
 //   - Known and Prepare: for each command, at the node where it is submitted. Prepare is called
 //     only for a command that is not known.
 //   - Skip: after Apply has panicked at an entry of Options.SkipEntries.
@@ -165,9 +164,8 @@
 //   - If the state machine embeds another one and overrides a method, the driver uses no promoted
 //     method that would bypass the override; see [Optional]. (TestOptionalMethods,
 //     TestEmbeddingMachineKeepsItsState)
-//   - A Restore that keeps a part of the old state fails with [ErrRestore], if a twin shows that.
-//     A machine is not checked if its bytes vary in more than their order, or if it has timers or
-//     refers to more than data and loggers. (TestMergingRestoreIsRefused)
+//   - A machine that is no [Snapshotter] is stored as JSON, or else refused at the start.
+//     (TestMachineThatJSONWouldAlterIsRefused, TestRestoreKeepsNoDeletedEntry)
 //   - [Driver.Backup] uses the same methods as a snapshot. (TestEmbeddingMachineKeepsItsState,
 //     TestStreamingIsOptIn)
 //   - [Driver.Hash] hashes the bytes of a backup, as they are after exactly the given entry.
@@ -183,13 +181,12 @@
 //   - No capture waits for the reader of a backup. (TestUnreadBackupDelaysNoSnapshot)
 //   - Snapshot may return the machine's own bytes, and Restore may keep those that it gets.
 //     (TestMachineMayKeepTheBytesOfASnapshot)
-//   - Zero bytes are a state, and cause one warning. Before it restores them, the driver captures
-//     the state to see whether that is empty already. (TestDrainedStateHasSnapshotsAndBackups,
-//     TestEmptySnapshotIsReported, TestEmptySnapshotIsRestored)
-//   - Otherwise the start captures nothing, unless the initial state has a map with entries. With a
-//     Settings.SnapshotEntries of a million or more, nor does the node until a snapshot is due,
-//     unless the program asks for it.
-//     (TestStartCallsNoSnapshot, TestSnapshotsThatAreOffAreNotTaken)
+//   - An empty slice is a state. Before it restores one, the driver captures the state to see
+//     whether that is empty already. (TestDrainedStateHasSnapshotsAndBackups,
+//     TestEmptySnapshotIsRestored)
+//   - Otherwise the start calls no Snapshot. If Settings turns snapshots off, nor does the node,
+//     unless the program asks for it. (TestStartCallsNoSnapshot,
+//     TestSnapshotsThatAreOffAreNotTaken)
 //
 // A failed snapshot does not replace the log.
 //
@@ -197,14 +194,8 @@
 //     CaptureStream or the functions that they return. The node keeps its log, serves, and tries
 //     again as for a full storage. [Driver.SnapshotErr] has the cause, and the log has the first of
 //     a series. (TestFailedSnapshotKeepsTheLog, TestReplicaStoresNoFailedSnapshot)
-//   - A snapshot fails if it is the plain output of encoding/json or encoding/gob, that omits an
-//     unexported field that has changed, and no twin shows that Restore rebuilds the field. It also
-//     fails if it is empty although the machine has data, or if Restore leaves a twin as it was.
-//     To see that, the driver reads the machine's fields while it holds the machine's mutexes, and
-//     skips the fields with the tag json:"-". It checks a state of up to 1 MiB after the write that
-//     sets the field, and a larger one at each call of Snapshot. A Capturer or a Streamer is
-//     checked only if it has a struct with both exported and unexported data.
-//     (TestSnapshotThatOmitsStateKeepsTheLog, TestOmissionIsReportedAtTheFirstWrite)
+//   - A snapshot also fails if it would lose state, as [StateMachine] and [Snapshotter] describe.
+//     (TestSnapshotThatOmitsStateKeepsTheLog)
 //   - A backup fails in the same cases, with [ErrSnapshot]. (TestFailedCaptureFailsTheBackup)
 //   - If another member stores the state, a snapshot also fails if it exceeds the node's own
 //     Settings.MaxStateBytes. (TestSnapshotThatPeersWouldRefuseFails)

@@ -1,11 +1,8 @@
 package driver_test
 
 import (
-	"bytes"
 	"errors"
 	"io"
-	"log/slog"
-	"strings"
 	"testing"
 	"time"
 
@@ -75,39 +72,6 @@ func TestEmptySnapshotIsRestored(t *testing.T) {
 			if !errors.Is(err, c.err) || state.text != c.want {
 				t.Errorf("%s, streamed %v: the state is %q, the error %v", name, streams, state.text, err)
 			}
-		}
-	}
-}
-
-// forgetful is a register whose Snapshot method is unfinished, and whose memory does not show that.
-type forgetful struct {
-	register `json:"-"`
-}
-
-func (*forgetful) Snapshot() []byte { return nil }
-
-func TestEmptySnapshotIsReported(t *testing.T) {
-	storage := &driver.MemoryStorage{}
-	for _, commands := range []int{10, 0} { // when it is taken, and at the restart
-		var log bytes.Buffer
-		settings := raft.Settings{
-			ID: "n1", Members: []raft.NodeID{"n1"}, SnapshotEntries: 2,
-			Log: slog.New(slog.NewTextHandler(&log, nil)),
-		}
-		r, err := driver.NewReplica(settings, storage, &forgetful{}, driver.Codec[string]{}, 0)
-		if err != nil {
-			t.Fatal(err)
-		}
-		r.Send = func([]raft.Message) {}
-		r.Node.Tick(time.Second)
-		for range commands {
-			r.Propose(time.Second, "a", time.Minute, func(string, error) {})
-			if err := r.Drain(func() time.Duration { return time.Second }); err != nil {
-				t.Fatal(err)
-			}
-		}
-		if n := strings.Count(log.String(), "snapshot is empty"); n != 1 {
-			t.Errorf("%d warnings after %d commands:\n%s", n, commands, &log)
 		}
 	}
 }

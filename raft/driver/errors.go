@@ -17,8 +17,7 @@ var (
 	// ErrStorage means that a write or a sync failed, which took the node out of the cluster. The
 	// error also wraps the storage's own.
 	ErrStorage = errors.New("driver: storage failed")
-	// ErrRestore means that the state machine rejected a snapshot, or kept a part of its old state.
-	// The error also wraps the reason.
+	// ErrRestore means that the state machine rejected a snapshot. The error also wraps the reason.
 	ErrRestore = errors.New("driver: the state machine rejected a snapshot")
 	// ErrPanic means that user code panicked, or that the node found an invariant broken.
 	ErrPanic = capture.ErrPanic

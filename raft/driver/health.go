@@ -7,8 +7,6 @@ import (
 	"log/slog"
 	"sync/atomic"
 	"time"
-
-	"maelraft/internal/capture"
 )
 
 // TroubleKind says what is wrong with a storage.
@@ -124,12 +122,6 @@ func (h *health) sampleSnapshots(w *callWatch, what string) {
 // snapshotFailed records why a snapshot was given up. Of a series of failures, it logs the first,
 // and each that moves the fault between the state machine and the storage.
 func (h *health) snapshotFailed(err error) {
-	if errors.Is(err, capture.ErrRepeat) {
-		// No snapshot may follow for long, and none is needed.
-		h.snapshotDone("the state has been captured again, and has zero bytes")
-		h.backup.Store(nil)
-		return
-	}
 	last := h.snapshot.Swap(&err)
 	if last == nil || errors.Is(*last, ErrSnapshot) != errors.Is(err, ErrSnapshot) {
 		h.log.Warn("a snapshot could not be written; the node will try again", withStack(err)...)
@@ -143,18 +135,11 @@ func (h *health) backupEnded(err error) {
 		h.backup.Store(nil)
 		return
 	}
-	if errors.Is(err, capture.ErrRepeat) || errors.Is(err, ErrStopped) {
+	if errors.Is(err, ErrStopped) {
 		return
 	}
 	if errors.Is(err, ErrSnapshot) && h.backup.Swap(&err) == nil {
 		h.log.Warn("the state could not be captured", withStack(err)...)
-	}
-}
-
-// probeEnded is backupEnded for a capture that can only fail by omitting state.
-func (h *health) probeEnded(err error) {
-	if last := h.backup.Load(); err != nil || last != nil && errors.Is(*last, capture.ErrLoss) {
-		h.backupEnded(err)
 	}
 }
 

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"maelraft/internal/capture"
 	"maelraft/raft"
 )
 
@@ -19,18 +18,12 @@ func TestOnlyNewsAboutCapturesIsLogged(t *testing.T) {
 		err                error
 		isLogged, isFailed bool
 	}{
-		{h.snapshotFailed, inMachine(capture.ErrRepeat), false, false},
-		{h.backupEnded, inMachine(capture.ErrRepeat), false, false},
 		{h.backupEnded, inMachine(ErrStopped), false, false},
-		{h.probeEnded, inMachine(capture.ErrLoss), true, true},
-		{h.probeEnded, nil, false, false},
 		{h.backupEnded, inMachine(io.EOF), true, true},
 		{h.backupEnded, inMachine(io.EOF), false, true},
-		{h.probeEnded, nil, false, true},
 		{h.snapshotFailed, raft.ErrFull, true, true},
 		{h.snapshotFailed, raft.ErrFull, false, true},
 		{h.snapshotFailed, inMachine(io.EOF), true, true},
-		{h.snapshotFailed, inMachine(capture.ErrRepeat), true, false},
 	} {
 		log.Reset()
 		step.report(step.err)

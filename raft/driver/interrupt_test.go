@@ -17,7 +17,7 @@ import (
 // slowStreamer writes and reads one byte a second. It ignores the errors of its writer.
 type slowStreamer struct {
 	counter
-	calls atomic.Int32
+	calls atomic.Int32 `json:"-"`
 }
 
 func (s *slowStreamer) CaptureStream() func(io.Writer) error {
@@ -94,7 +94,7 @@ func TestStopInterruptsARestore(t *testing.T) {
 // busyStreamer fails to write its state while it is busy.
 type busyStreamer struct {
 	streamingCounter
-	busy atomic.Bool
+	busy atomic.Bool `json:"-"`
 }
 
 func (b *busyStreamer) CaptureStream() func(io.Writer) error {

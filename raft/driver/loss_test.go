@@ -3,10 +3,8 @@ package driver_test
 import (
 	"bytes"
 	"encoding/json"
-	"errors"
 	"log/slog"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -15,13 +13,11 @@ import (
 	"maelraft/raft/session"
 )
 
-// orders marshals itself. A positive command adds an order, and a negative one deletes that order.
-// With losesID, its counter is an unexported field.
+// orders has no Snapshot and Restore. A positive command adds an order, and a negative one deletes
+// that order.
 type orders struct {
-	Items   map[int]int
-	LastID  int
-	lastID  int
-	losesID bool
+	Items  map[int]int
+	LastID int
 }
 
 func (o *orders) Apply(_ raft.Index, item int) int {
@@ -29,23 +25,43 @@ func (o *orders) Apply(_ raft.Index, item int) int {
 		delete(o.Items, -item)
 		return 0
 	}
-	id := &o.LastID
-	if o.losesID {
-		id = &o.lastID
-	}
-	*id++
-	o.Items[*id] = item
-	return *id
+	o.LastID++
+	o.Items[o.LastID] = item
+	return o.LastID
 }
 
-func (o *orders) Query(id int) int           { return o.Items[id] }
-func (o *orders) Snapshot() []byte           { b, _ := json.Marshal(o); return b }
-func (o *orders) Restore(state []byte) error { return json.Unmarshal(state, o) }
+func (o *orders) Query(id int) int { return o.Items[id] }
 
-// sessionOrders is orders for a session.Machine.
-type sessionOrders struct{ *orders }
+// hiddenCounter counts its orders in an unexported field.
+type hiddenCounter struct {
+	orders
+	count int
+}
 
-func (o sessionOrders) Apply(item int) int { return o.orders.Apply(0, item) }
+func (h *hiddenCounter) Apply(index raft.Index, item int) int {
+	h.count++
+	return h.orders.Apply(index, item)
+}
+
+// marshaled is a hiddenCounter that marshals itself.
+type marshaled struct {
+	orders
+	count int
+}
+
+func (m *marshaled) Snapshot() []byte           { b, _ := json.Marshal(m); return b }
+func (m *marshaled) Restore(state []byte) error { return json.Unmarshal(state, m) }
+
+// stub has methods that do nothing.
+type stub struct{ orders }
+
+func (*stub) Snapshot() []byte     { return nil }
+func (*stub) Restore([]byte) error { return nil }
+
+// withoutIndex is a machine for a session.Machine.
+type withoutIndex struct{ orders }
+
+func (o *withoutIndex) Apply(item int) int { return o.orders.Apply(0, item) }
 
 // soleReplica starts a cluster of one node, and returns a function that commits a command.
 func soleReplica[C, R any](
@@ -71,83 +87,53 @@ func soleReplica[C, R any](
 }
 
 func TestSnapshotThatOmitsStateKeepsTheLog(t *testing.T) {
-	for _, losesID := range []bool{false, true} {
+	type machine = driver.StateMachine[int, int]
+	empty := func() orders { return orders{Items: map[int]int{}} }
+	for warning, newMachine := range map[string]func() machine{
+		"":                 func() machine { return new(empty()) },
+		"unexported count": func() machine { return &marshaled{orders: empty()} },
+		"it is nil":        func() machine { return &stub{empty()} },
+	} {
 		var log bytes.Buffer
 		settings := raft.Settings{SnapshotEntries: 5, Log: slog.New(slog.NewTextHandler(&log, nil))}
 		storage := &driver.MemoryStorage{}
-		machine := &orders{Items: map[int]int{}, losesID: losesID}
-		commit, _ := soleReplica(t, settings, storage, machine)
-		commit(1)
-		if isNamed := strings.Contains(log.String(), "orders.lastID"); isNamed != losesID {
-			t.Errorf("after the first write, the log is:\n%s", &log)
+		commit, _ := soleReplica(t, settings, storage, newMachine())
+		for item := range 20 {
+			commit(1 + item)
 		}
-		for range 19 {
-			commit(2)
+		saved, _ := storage.Load()
+		if (saved.Snapshot.Index > 0) != (warning == "") || !strings.Contains(log.String(), warning) {
+			t.Errorf("want %q; the snapshot is at %d:\n%s", warning, saved.Snapshot.Index, &log)
 		}
-		if saved, _ := storage.Load(); (saved.Snapshot.Index == 0) != losesID {
-			t.Errorf("losesID is %t, and the snapshot is at %d", losesID, saved.Snapshot.Index)
-		}
-		machine = &orders{Items: map[int]int{}, losesID: losesID}
-		commit, _ = soleReplica(t, settings, storage, machine)
-		commit(3)
-		if machine.Items[1] != 1 || machine.Items[21] != 3 {
-			t.Errorf("after a restart, the orders are %v", machine.Items)
+		restarted := newMachine()
+		commit, _ = soleReplica(t, settings, storage, restarted)
+		commit(30)
+		if restarted.Query(1) != 1 || restarted.Query(21) != 30 {
+			t.Errorf("after a restart, the machine is %+v", restarted)
 		}
 	}
 }
 
-func TestOmissionIsReportedAtTheFirstWrite(t *testing.T) {
-	for entries, isReported := range map[int]bool{0: true, 1_000_000: false} {
-		o := options{Settings: patient()}
-		o.Settings.SnapshotEntries = entries
-		d := startMachine(t, &orders{Items: map[int]int{}, losesID: true}, o)
-		applyAll(t, d, 1)
-		if err := d.SnapshotErr(); errors.Is(err, driver.ErrSnapshot) != isReported {
-			t.Errorf("with SnapshotEntries %d, got %v", entries, err)
-		}
+func TestMachineThatJSONWouldAlterIsRefused(t *testing.T) {
+	_, err := soleReplica(t, raft.Settings{}, &driver.MemoryStorage{}, &hiddenCounter{})
+	if err == nil || !strings.Contains(err.Error(), "the field count is not exported; export it") {
+		t.Errorf("got %v", err)
 	}
 }
 
-// fragile is a machine whose Apply panics at the second order.
-type fragile struct {
-	orders
-	snapshots *atomic.Int32 `json:"-"`
-}
-
-func (f *fragile) Snapshot() []byte { f.snapshots.Add(1); return []byte("state") }
-
-func (f *fragile) Apply(index raft.Index, item int) int {
-	if f.orders.Apply(index, item) == 2 {
-		panic("the second order")
+func TestRestoreKeepsNoDeletedEntry(t *testing.T) {
+	start := func(s driver.Storage) (*withoutIndex, func(session.Command[int])) {
+		stocked := &withoutIndex{orders{Items: map[int]int{1: 7}, LastID: 1}}
+		machine, _ := session.New(stocked, nil, session.Limits{})
+		commit, _ := soleReplica(t, raft.Settings{SnapshotEntries: 5}, s, machine)
+		return stocked, commit
 	}
-	return 0
-}
-
-func TestFailedMachineIsNotProbed(t *testing.T) {
-	machine := &fragile{orders{Items: map[int]int{}}, new(atomic.Int32)}
-	f := newStepped(t, following(0, false), &disk{}, machine)
-	err := f.try(committing(0, 1, 1))
-	if !errors.Is(err, driver.ErrPanic) || machine.snapshots.Load() > 0 {
-		t.Errorf("%d snapshots after %v", machine.snapshots.Load(), err)
+	storage := &driver.MemoryStorage{}
+	_, commit := start(storage)
+	for i, op := range []int{5, -1, 5, 5, 5, 5, 5} {
+		commit(session.Command[int]{Client: "c", ID: uint64(1 + i), Op: op})
 	}
-}
-
-func TestMergingRestoreIsRefused(t *testing.T) {
-	for deleted, isRefused := range map[int]bool{1: true, 2: false} {
-		start := func(s driver.Storage) (func(session.Command[int]), error) {
-			stocked := &orders{Items: map[int]int{1: 7}, LastID: 1}
-			machine, _ := session.New(sessionOrders{stocked}, nil, session.Limits{})
-			return soleReplica(t, raft.Settings{SnapshotEntries: 5}, s, machine)
-		}
-		storage := &driver.MemoryStorage{}
-		commit, _ := start(storage)
-		for i, op := range []int{5, -deleted, 5, 5, 5, 5, 5} {
-			commit(session.Command[int]{Client: "c", ID: uint64(1 + i), Op: op})
-		}
-		_, err := start(storage)
-		isNamed := errors.Is(err, driver.ErrRestore) && strings.Contains(err.Error(), "orders.Items")
-		if isNamed != isRefused || (err != nil) != isRefused {
-			t.Errorf("after order %d was deleted, the start gives %v", deleted, err)
-		}
+	if restored, _ := start(storage); restored.Query(1) != 0 || restored.Query(2) != 5 {
+		t.Errorf("the restored orders are %v", restored.Items)
 	}
 }

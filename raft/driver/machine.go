@@ -11,22 +11,46 @@ import (
 //
 // It must be deterministic: the same commands in the same order give the same results and the same
 // state on every node. A command that cannot be executed gets a result that says so.
+//
+// Unless the machine is a [Snapshotter], the library stores it as encoding/json does, so it must be
+// a pointer or a map. The start fails if JSON would lose or alter a part of its type, such as an
+// unexported field, a field with the tag json:"-", or an interface. A type with its own JSON or
+// text methods is trusted. The machine's own struct may also have channels, functions, loggers of
+// the standard library and one mutex. Those are neither stored nor changed, and the library holds
+// that mutex while it reads or replaces the state.
+//
+// A snapshot of such a machine fails if JSON cannot carry a value: NaN, a string that is not UTF-8,
+// a pointer to nil, or memory that two pointers, maps or slices share. An empty slice with the
+// option omitempty comes back nil.
+//
+// A restore replaces all stored fields, so pointers to the machine stay valid. It fails if the
+// snapshot has data for which the type has no field. A field that the snapshot lacks gets the value
+// that it had at the start. It is zero instead if it has the option omitempty or omitzero, or lies
+// in a map, in a slice or behind a pointer.
 type StateMachine[C, R any] interface {
 	// Apply executes the command at an index of the log. Indices grow from call to call, with gaps.
 	Apply(index raft.Index, command C) R
 	// Query answers a query without changing the state.
 	Query(query C) R
-	// Snapshot returns the whole state. Equal states give equal bytes, at most the peers'
-	// Settings.MaxStateBytes. It reports an error by panic(err), which fails only this snapshot;
-	// see [ErrSnapshot]. The driver copies the bytes before its next call. They replace the log, so
-	// the snapshot fails if it is seen to omit a field. The tag json:"-" marks a field as no state.
+}
+
+// Snapshotter is a StateMachine that stores its state itself. The start fails if a machine has only
+// one of these methods, or inherits both from an embedded field and adds a field that may be state.
+//
+// A snapshot fails if it is nil. It also fails if it is the JSON of the machine's struct, and that
+// has an unexported field that may be state. A field may be state unless it is a mutex, a logger of
+// the standard library, a channel or a function, or has the tag json:"-".
+type Snapshotter interface {
+	// Snapshot returns the whole state, because the bytes replace the log. Equal states give equal
+	// bytes, at most the peers' Settings.MaxStateBytes. It reports an error by panic(err), which
+	// fails only this snapshot; see [ErrSnapshot]. The driver copies the bytes before its next call.
 	Snapshot() []byte
 	// Restore replaces the whole state with one that Snapshot returned, on this node or another.
 	// If it returns an error, the state must be unchanged.
 	Restore(state []byte) error
 }
 
-// Capturer is a StateMachine that can capture its state quickly and serialize it later. Any other
+// Capturer is a Snapshotter that can capture its state quickly and serialize it later. Any other
 // state machine delays its node's requests for as long as Snapshot takes. The driver calls Capture
 // in place of Snapshot.
 type Capturer interface {

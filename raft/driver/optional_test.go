@@ -29,6 +29,7 @@ type (
 	inner       = complete[int]
 	anyComplete interface {
 		driver.StateMachine[int, int]
+		driver.Snapshotter
 		driver.Capturer
 		driver.Streamer
 		driver.Rememberer[int, int]

@@ -109,7 +109,7 @@ func fromPeer(body any) raft.Message {
 
 type hookedMachine struct {
 	counter
-	p *program
+	p *program `json:"-"`
 }
 
 func (m *hookedMachine) Apply(i raft.Index, n int) int {

@@ -165,9 +165,7 @@ func (r *Replica[C, R]) run(t *task[C, R], now func() time.Duration) error {
 		r.checkShrinkage(now)
 	}
 	if t.capture != nil && r.ended() == nil {
-		if err := r.takeSnapshot(*t.capture, now); err != nil {
-			return err
-		}
+		r.capture(*t.capture, now)
 	}
 	if t.offer != nil && r.ended() == nil {
 		if err := r.restore(t.offer); err != nil {
@@ -197,7 +195,6 @@ func (r *Replica[C, R]) apply(t *task[C, R]) (err error) {
 		r.queue.noteProgress()
 		r.captureHashes()
 	}
-	r.probeSnapshot(len(results))
 	for _, req := range t.replies {
 		var outcome executed[R]
 		switch {

@@ -2,7 +2,6 @@ package driver
 
 import (
 	"cmp"
-	"errors"
 	"io"
 	"slices"
 	"sync/atomic"
@@ -52,7 +51,6 @@ type sizeWatch struct {
 	missed   atomic.Bool // the last check has met another capture, and must be repeated
 
 	// These belong to the node's side.
-	isOff    bool // see capture.Source.SnapshotsAreOff
 	changed  bool // since the last check began
 	served   bool // there was an entry or a request since servedAt was set
 	servedAt time.Duration
@@ -68,8 +66,7 @@ func (r *Replica[C, R]) watchSize(settings raft.Settings, stored int64) {
 	w.sized, _ = Optional[Sized](r.Machine)
 	w.minFreed = int64(cmp.Or(settings.SnapshotBytes, raft.DefaultSnapshotBytes) / freedShare)
 	w.stored.Store(stored)
-	w.isOff = r.source().SnapshotsAreOff(settings.SnapshotEntries)
-	w.needsPeak = !w.isOff
+	w.needsPeak = true
 }
 
 // resetPeak must be called when the state is that of a snapshot.
@@ -85,7 +82,6 @@ func (w *sizeWatch) resetPeak() {
 func (w *sizeWatch) follow(b *raft.Batch) {
 	if b.Snapshot != nil {
 		w.stored.Store(b.Snapshot.Size())
-		w.isOff = false
 	}
 	w.served = w.served || len(b.Committed) > 0 || len(b.Outcomes) > 0
 	w.changed = w.changed || len(b.Committed) > 0 || b.Snapshot != nil
@@ -101,7 +97,7 @@ func (w *sizeWatch) hasShrunk(before, after int64) bool {
 func (r *Replica[C, R]) queueSizeCheck(now func() time.Duration) {
 	w := &r.size
 	isOutdated := w.changed || w.missed.Load()
-	if w.isOff || !isOutdated || w.checking.Load() {
+	if !isOutdated || w.checking.Load() {
 		return
 	}
 	if !w.knows.Load() && !r.shouldMeasure(now) {
@@ -170,8 +166,7 @@ func (r *Replica[C, R]) measure(now func() time.Duration) {
 	work := func() func(time.Duration) {
 		err := state.Write(counted)
 		return func(ended time.Duration) {
-			isMeasured := err == nil || errors.Is(err, capture.ErrRepeat)
-			hasShrunk := isMeasured && r.size.hasShrunk(r.size.stored.Load(), counted.Bytes)
+			hasShrunk := err == nil && r.size.hasShrunk(r.size.stored.Load(), counted.Bytes)
 			r.endSizeCheck(hasShrunk, ended+max(measureEvery, measurePause*(ended-began)))
 		}
 	}

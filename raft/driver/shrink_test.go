@@ -56,9 +56,6 @@ func (h *sizedHeap) Charged() int64                { return int64(h.sum) }
 
 const largeHeap = 1 << 20
 
-// probes is how often the first write has a machine captured that is not a Capturer.
-const probes = 1
-
 // startHeap starts a single node, and has it store a snapshot of a state of the given size. It
 // frees space from 1 KiB on.
 func startHeap(
@@ -192,7 +189,8 @@ type blockingHeap struct {
 	heap *heap
 }
 
-func (b blockingHeap) Snapshot() []byte { return b.heap.Capture()(nil) }
+func (b blockingHeap) Snapshot() []byte           { return b.heap.Capture()(nil) }
+func (b blockingHeap) Restore(state []byte) error { return b.heap.Restore(state) }
 
 func TestSlowStateIsMeasuredOnlyWhenIdle(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -203,7 +201,7 @@ func TestSlowStateIsMeasuredOnlyWhenIdle(t *testing.T) {
 			_, _ = d.Read(t.Context(), 0)
 			time.Sleep(time.Second)
 		}
-		if n := h.captures.Load(); n != 1+probes {
+		if n := h.captures.Load(); n != 1 {
 			t.Errorf("%d captures while clients read", n)
 		}
 		if time.Sleep(20 * time.Second); !isCompacted(d) {
@@ -226,26 +224,30 @@ func TestMeasurementThatMeetsABackupIsRepeated(t *testing.T) {
 
 // unfinished is a heap whose user has turned snapshots off.
 type unfinished struct {
-	driver.StateMachine[int, int]
+	*heap
 	t *testing.T
 }
 
 func (u unfinished) Snapshot() []byte { u.t.Error("Snapshot was called"); return nil }
-func (u unfinished) Charged() int64   { u.t.Error("Charged was called"); return 0 }
 
 func TestSnapshotsThatAreOffAreNotTaken(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d, o := startHeap(t, &heap{}, largeHeap, false)
 		d.Stop()
-		o.Settings.SnapshotEntries = 1 << 30
+		o.Settings.SnapshotEntries, o.Settings.SnapshotBytes = 1<<30, 1<<30
 		applyAll(t, startMachine(t, unfinished{&heap{}, t}, o), -largeHeap)
 		time.Sleep(time.Minute)
 	})
 }
 
+type unfinishedAndSized struct{ unfinished }
+
+func (u unfinishedAndSized) Charged() int64 { u.t.Error("Charged was called"); return 0 }
+
 // The caller may hold a mutex that those methods need.
 func TestStartCallsNoSnapshot(t *testing.T) {
-	d, err := driver.New(options{Settings: alone, Machine: unfinished{&heap{}, t}, Log: quiet})
+	machine := unfinishedAndSized{unfinished{&heap{}, t}}
+	d, err := driver.New(options{Settings: alone, Machine: machine, Log: quiet})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -300,7 +302,7 @@ func TestOneMeasurementRunsAtATime(t *testing.T) {
 		f.commit(0)
 		f.idle(30)
 	}
-	if n := h.captures.Load(); n != 1+probes {
+	if n := h.captures.Load(); n != 1 {
 		t.Errorf("%d captures", n)
 	}
 }
@@ -348,7 +350,7 @@ func TestEntryDuringAMeasurementEndsTheIdleTime(t *testing.T) {
 	f.commit(0)
 	f.commit() // a heartbeat
 	f.runJobs()
-	if f.idle(18); h.captures.Load() != 1+probes {
+	if f.idle(18); h.captures.Load() != 1 {
 		t.Errorf("%d captures", h.captures.Load())
 	}
 }

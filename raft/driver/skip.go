@@ -2,7 +2,6 @@ package driver
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
 	"log/slog"
 	"slices"
@@ -31,7 +30,12 @@ type Skipper[C, R any] interface {
 func Replay[C, R any](
 	m StateMachine[C, R], c Codec[C], entries []raft.Entry, skip []raft.Index, log *slog.Logger,
 ) error {
+	source, err := capture.Of(m)
+	if err != nil {
+		return fmt.Errorf("driver: %w", err)
+	}
 	r := &Replica[C, R]{Machine: m, Codec: c.withDefaults(), SkipEntries: skip, log: log}
+	r.captures.source = source
 	for i := range entries {
 		if _, err := r.execute(&entries[i], nil); err != nil {
 			return err
@@ -71,6 +75,7 @@ func (r *Replica[C, R]) callApply(index raft.Index, command C) (result R, err er
 			err = applyPanic{r.logPanicIn("Apply", p, "index", index)}
 		}
 	}()
+	r.source().NoteApply()
 	return r.Machine.Apply(index, command), nil
 }
 
@@ -116,11 +121,7 @@ func (r *Replica[C, R]) callSkip(m Skipper[C, R], e *raft.Entry) (result R, err 
 // checkpoint copies the state before an entry into memory, and returns a function that restores it.
 func (r *Replica[C, R]) checkpoint(index raft.Index) (undo func() error, err error) {
 	var state bytes.Buffer
-	err = writeState(&state, r.beginCapture(), noLimit)
-	if errors.Is(err, capture.ErrRepeat) {
-		err = writeState(&state, r.beginCapture(), noLimit)
-	}
-	if err != nil {
+	if err := writeState(&state, r.beginCapture(), noLimit); err != nil {
 		return nil, err
 	}
 	return func() (err error) {

@@ -110,7 +110,7 @@ func TestPanicIsNotSkippedWithoutASnapshot(t *testing.T) {
 // skipping is a halfway that adds 100 for each skipped command.
 type skipping struct {
 	halfway
-	panics bool
+	panics bool `json:"-"`
 }
 
 func (s *skipping) Skip(raft.Index, int) int {

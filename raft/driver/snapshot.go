@@ -12,7 +12,7 @@ import (
 	"maelraft/raft"
 )
 
-// Streamer is a StateMachine whose snapshots need not fit in memory beside its state. The bytes are
+// Streamer is a Snapshotter whose snapshots need not fit in memory beside its state. The bytes are
 // those of Snapshot and Restore. The driver uses it if Settings.StreamSnapshots is set. It then
 // calls CaptureStream in place of Snapshot and Capture, and RestoreStream in place of Restore,
 // except to undo a skipped command. The setting may differ between nodes and between starts.
@@ -20,9 +20,9 @@ type Streamer interface {
 	// CaptureStream returns, in constant time, a function that writes the state as it is now.
 	// The function is called at most once, usually while the state machine continues, and returns
 	// the first error of w. Writes to w are buffered. They fail once the driver is stopping, except
-	// for a backup, and if the node only checks for zero bytes. After an error of the function's
-	// own, or a panic, the node keeps its log and tries again later. No other capture begins until
-	// the function has returned.
+	// for a backup, and before a restore of zero bytes. After an error of the function's own, or a
+	// panic, the node keeps its log and tries again later. No other capture begins until the
+	// function has returned.
 	CaptureStream() func(w io.Writer) error
 	// RestoreStream replaces the state with the one that r holds, up to io.EOF. On an error,
 	// including one of r, the state is unchanged. Reads fail once the driver is stopping.
@@ -67,16 +67,14 @@ func (r *Replica[C, R]) restoreState(s raft.Snapshot, node raft.NodeID) error {
 		}
 	}
 	source := r.source()
-	return source.Innermost().Replace(r.Node != nil, func() error {
-		if r.stored == nil || s.Stored == nil && s.Size() > 0 {
-			return source.Restore(bytes.Clone(s.State)) // which may keep the bytes, and change them
-		}
-		state := stoppableReader{bufio.NewReaderSize(s.Reader(), streamBuffer), r.stored.stopping}
-		if source.Streamer() == nil {
-			return r.restoreWhole(state)
-		}
-		return source.RestoreStream(state)
-	})
+	if r.stored == nil || s.Stored == nil && s.Size() > 0 {
+		return source.Restore(bytes.Clone(s.State)) // which may keep the bytes, and change them
+	}
+	state := stoppableReader{bufio.NewReaderSize(s.Reader(), streamBuffer), r.stored.stopping}
+	if source.Streamer() == nil {
+		return r.restoreWhole(state)
+	}
+	return source.RestoreStream(state)
 }
 
 // restoreWatched is restoreState on a running node.

@@ -132,7 +132,7 @@ func TestResultGainsAField(t *testing.T) {
 // constant is a machine that always has the same result.
 type constant[R any] struct {
 	nothing
-	result R
+	result R `json:"-"`
 }
 
 func (c constant[R]) Apply(int) R { return c.result }

@@ -12,7 +12,7 @@ import (
 func snapshotFormat2(m *Machine[string, string]) []byte {
 	state := slices.Clone(m.old.prefix())
 	state[0] = versionFormat2
-	return appendBytes(state, m.inner.Snapshot())
+	return appendBytes(state, m.inner.(interface{ Snapshot() []byte }).Snapshot())
 }
 
 var oldLimits = Limits{Answers: 2, Clients: 2, AnswersPerClient: 2}

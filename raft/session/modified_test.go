@@ -8,10 +8,8 @@ import (
 // sorter sorts each command in place, and returns its smallest element.
 type sorter struct{}
 
-func (sorter) Apply(c []int) int    { slices.Sort(c); return c[0] }
-func (sorter) Query([]int) int      { return 0 }
-func (sorter) Snapshot() []byte     { return nil }
-func (sorter) Restore([]byte) error { return nil }
+func (sorter) Apply(c []int) int { slices.Sort(c); return c[0] }
+func (sorter) Query([]int) int   { return 0 }
 
 // A retry must not count as another command because Apply has modified the first copy.
 func TestRetryOfACommandThatApplyModifies(t *testing.T) {

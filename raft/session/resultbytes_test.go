@@ -17,7 +17,7 @@ type echo struct{}
 
 func (echo) Apply(c string) sized { return sized(c) }
 func (echo) Query(c string) sized { return sized(c) }
-func (echo) Snapshot() []byte     { return nil }
+func (echo) Snapshot() []byte     { return []byte{} }
 func (echo) Restore([]byte) error { return nil }
 
 func TestResultBytesForgetsOldestResults(t *testing.T) {

@@ -101,7 +101,7 @@ func TestUnreadableResultOfGo127IsNoted(t *testing.T) {
 	}
 }
 
-// A restore notices this loss by itself, so the snapshot stays that of release 11.
+// A restore notices this loss by itself, so the snapshot needs no note.
 func TestEvidentLossNeedsNoNote(t *testing.T) {
 	if _, isAltered := marshal(&stored[any]{value: struct{ N int }{1}}); isAltered {
 		t.Error("a struct in an interface is noted")

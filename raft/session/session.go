@@ -13,18 +13,15 @@ import (
 
 // Inner is the state machine to be wrapped: driver.StateMachine without the index, so that it needs
 // to know nothing of Raft. It must be deterministic, and it is called one call at a time.
+//
+// Its state is stored as that of a driver.StateMachine is: as JSON, unless it is a
+// driver.Snapshotter, whose Restore must not retain the bytes. Such a machine may also be a
+// driver.Capturer or a driver.Streamer, as driver.Optional decides.
 type Inner[C, R any] interface {
 	// Apply executes a command.
 	Apply(command C) R
 	// Query answers a command without changing the state.
 	Query(command C) R
-	// Snapshot returns the whole state. Equal states give equal bytes. It reports an error by
-	// panic(err). The bytes are copied before the next call. Zero bytes must mean an empty state.
-	Snapshot() []byte
-	// Restore replaces the state with one that Snapshot returned, or returns an error and changes
-	// nothing. It does not retain the bytes.
-	Restore(state []byte) error
-	// A machine may also be a driver.Capturer or a driver.Streamer, as driver.Optional decides.
 }
 
 // Command is a command together with the identity of its request.
@@ -175,7 +172,8 @@ var (
 // New wraps inner, which the caller must not use afterward. The digest distinguishes two commands
 // with the same ID. It must be the same in all processes, and must not change for existing commands
 // when C gains a field. If it is nil, the machine compares the JSON of the two commands, unless it
-// has the first only from a snapshot. New fails only if a limit is negative.
+// has the first only from a snapshot. New fails if a limit is negative, or if inner cannot be
+// stored.
 //
 // Snapshots hold results as JSON. If that does not bring a result back as it was, a retry gets
 // Forgotten at a node that has restored the snapshot. So export the fields of R, avoid interfaces,
@@ -199,8 +197,9 @@ func New[C any, R comparable](inner Inner[C, R], digest func(C) uint64, limits L
 		m.lacksDigest = true
 	}
 	m.format2, _ = driver.Optional[Format2Inner[C, R]](inner)
-	if m.source = capture.Of(inner); m.source.Empty == nil {
-		m.source.Empty = &capture.EmptyCheck{} // the driver cannot see that this part is empty
+	var err error
+	if m.source, err = capture.Of(inner); err != nil {
+		return nil, fmt.Errorf("session: %w", err)
 	}
 	return m, nil
 }
@@ -218,6 +217,7 @@ func (m *Machine[C, R]) Apply(index raft.Index, c Command[C]) Result[R] {
 	if m.lacksDigest {
 		m.fingerprints[index] = fingerprint(c.Op)
 	}
+	m.source.NoteApply()
 	result := m.inner.Apply(c.Op)
 	hadForgotten := m.forgotten > 0
 	a := &answer[R]{request{c.Client, c.ID}, index, digest, stored[R]{value: result}}

@@ -364,5 +364,5 @@ type nothing struct{}
 
 func (nothing) Apply(int) int        { return 0 }
 func (nothing) Query(int) int        { return 0 }
-func (nothing) Snapshot() []byte     { return nil }
+func (nothing) Snapshot() []byte     { return []byte{} }
 func (nothing) Restore([]byte) error { return nil }

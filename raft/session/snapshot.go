@@ -39,7 +39,7 @@ var _ driver.Capturer = (*Machine[int, int])(nil)
 // have no use for it.
 func (m *Machine[C, R]) WrappedSource() *capture.Source { return m.source }
 
-// Snapshot implements driver.StateMachine. It returns the stored answers and the wrapped machine's
+// Snapshot implements driver.Snapshotter. It returns the stored answers and the wrapped machine's
 // snapshot. New says what JSON does to the results. It reports a failure by a panic.
 func (m *Machine[C, R]) Snapshot() []byte { return m.Capture()(nil) }
 
@@ -84,7 +84,7 @@ func appendWithLength(head []byte, state *capture.State) ([]byte, error) {
 	return out, nil
 }
 
-// Restore implements driver.StateMachine. It accepts only what Snapshot returned on a machine with
+// Restore implements driver.Snapshotter. It accepts only what Snapshot returned on a machine with
 // the same limits, in this release or an earlier one. The type of the results may have gained or
 // lost fields since then.
 func (m *Machine[C, R]) Restore(state []byte) error {

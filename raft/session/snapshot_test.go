@@ -4,8 +4,6 @@ import (
 	"io"
 	"strings"
 	"testing"
-
-	"maelraft/internal/capture"
 )
 
 // The following functions spell out snapshots. All their numbers fit in one byte.
@@ -148,21 +146,4 @@ func panics(snapshot func() []byte) (did bool) {
 	defer func() { did = recover() != nil }()
 	snapshot()
 	return false
-}
-
-// adapter is a machine that brings its own Source, as a service of package maelstrom does.
-type adapter struct {
-	nothing
-	source *capture.Source
-}
-
-func (a adapter) AdaptedSource() *capture.Source { return a.source }
-
-// The default check only warns, so it would let a snapshot of zero bytes replace the log.
-func TestAdapterKeepsItsCheckOfEmptySnapshots(t *testing.T) {
-	source, check := capture.Of(nothing{}), &capture.EmptyCheck{}
-	source.Empty = check
-	if m, _ := New(adapter{source: source}, nil, Limits{}); m.WrappedSource().Empty != check {
-		t.Error("New has replaced the check")
-	}
 }

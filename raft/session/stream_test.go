@@ -13,7 +13,7 @@ import (
 // streamingRecorder is a recorder that refuses to take or give a whole snapshot.
 type streamingRecorder struct {
 	recorder
-	captures *int // may be nil
+	captures *int `json:"-"` // may be nil
 }
 
 func (*streamingRecorder) Snapshot() []byte     { panic("not streamed") }
@@ -90,7 +90,7 @@ func (stoppedWriter) Write([]byte) (int, error) { return 0, driver.ErrStopped }
 // piecewiseRecorder writes its state in many pieces, and counts those that were accepted.
 type piecewiseRecorder struct {
 	streamingRecorder
-	accepted int
+	accepted int `json:"-"`
 }
 
 func (r *piecewiseRecorder) CaptureStream() func(io.Writer) error {

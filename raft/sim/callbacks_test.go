@@ -104,18 +104,20 @@ func TestCallbackKeepsTheOrderOfFaults(t *testing.T) {
 
 // restoreHook is a state machine that calls a function in Restore.
 type restoreHook struct {
-	driver.StateMachine[op, result]
+	*registers
 	hook *func()
 }
 
 func (r restoreHook) Restore(state []byte) error {
 	(*r.hook)()
-	return r.StateMachine.Restore(state)
+	return r.registers.Restore(state)
 }
 
 func TestCallbackCrashesAStartingNode(t *testing.T) {
 	hook := func() {}
-	machine := func() driver.StateMachine[op, result] { return restoreHook{newRegisters(), &hook} }
+	machine := func() driver.StateMachine[op, result] {
+		return restoreHook{newRegisters().(*registers), &hook}
+	}
 	c := sim.New(1, 1, raft.Settings{SnapshotBytes: 1}, machine)
 	untilWritten(t, c, "n1")
 	if !c.RunUntil(time.Minute, func() bool { return c.Node("n1").View().Newest.Index > 0 }) {

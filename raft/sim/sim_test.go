@@ -16,8 +16,6 @@ type noopMachine struct{}
 
 func (noopMachine) Apply(raft.Index, int) int { return 0 }
 func (noopMachine) Query(int) int             { return 0 }
-func (noopMachine) Snapshot() []byte          { return nil }
-func (noopMachine) Restore([]byte) error      { return nil }
 
 func newCluster(nodes int) *Cluster[int, int] {
 	return New(1, nodes, raft.Settings{}, func() driver.StateMachine[int, int] { return noopMachine{} })
@@ -198,12 +196,11 @@ func TestShrink(t *testing.T) {
 // divergingMachine is a faulty state machine whose state differs between nodes.
 type divergingMachine struct {
 	noopMachine
-	salt uint64
-	sum  uint64
+	Salt, Sum uint64
 }
 
 func (d *divergingMachine) Apply(_ raft.Index, n int) int {
-	d.sum += uint64(n) * d.salt
+	d.Sum += uint64(n) * d.Salt
 	return 0
 }
 
@@ -227,9 +224,9 @@ func TestChecksDetectViolations(t *testing.T) {
 		salt := uint64(1)
 		sim := New(1, 3, raft.Settings{}, func() driver.StateMachine[int, int] {
 			salt += c.differ
-			return &divergingMachine{salt: salt}
+			return &divergingMachine{Salt: salt}
 		})
-		sim.Digest = func(m driver.StateMachine[int, int]) uint64 { return m.(*divergingMachine).sum }
+		sim.Digest = func(m driver.StateMachine[int, int]) uint64 { return m.(*divergingMachine).Sum }
 		sim.Propose("n1", 5, time.Minute, func(Outcome[int]) {})
 		_ = sim.Run(10 * time.Second)
 		c.corrupt(sim)

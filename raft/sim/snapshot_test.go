@@ -50,7 +50,7 @@ func TestCatchUpBySnapshot(t *testing.T) {
 		if l, a := c.Node(leader).View(), c.Node(isolated).View(); c.Leader() != leader || a.Applied != l.Applied || c.Err() != nil {
 			t.Fatalf("seed %d: applied %d, the leader %s of term %d %d: %v", seed, a.Applied, c.Leader(), l.Term, l.Applied, c.Err())
 		}
-		if !bytes.Equal(c.Machine(leader).Snapshot(), c.Machine(isolated).Snapshot()) {
+		if !bytes.Equal(c.Machine(leader).(*registers).Snapshot(), c.Machine(isolated).(*registers).Snapshot()) {
 			t.Errorf("seed %d: the states differ", seed)
 		}
 	}
@@ -68,7 +68,7 @@ func writeAll(t *testing.T, c *sim.Cluster[op, result], at raft.NodeID, n int) (
 
 // The test state machine survives a snapshot and restore.
 func TestRegistersSnapshotRoundTrip(t *testing.T) {
-	a, b := newRegisters(), newRegisters()
+	a, b := newRegisters().(*registers), newRegisters().(*registers)
 	for i := range 100 {
 		a.Apply(raft.Index(i), op{id: i * 7 % 90, key: i % 5, kind: []string{"write", "cas"}[i%2], from: i % 3, to: -i})
 	}

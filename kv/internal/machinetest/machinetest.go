@@ -12,6 +12,7 @@ import (
 	"maelraft/internal/short"
 	"maelraft/kv"
 	"maelraft/kv/internal/state"
+	"maelraft/raft/driver"
 )
 
 // Machine is a state machine with commands C and results R.
@@ -71,7 +72,7 @@ func Check[C, R any, M Machine[C, R]](t *testing.T, empty func() M, draw func(*r
 
 // FuzzRestore checks that Restore either accepts exactly a snapshot, or fails and changes nothing.
 // It must accept valid and reject each of invalid; they are also the seeds.
-func FuzzRestore[M Machine[C, R], C, R any](
+func FuzzRestore[M driver.Snapshotter](
 	f *testing.F, empty func() M, valid string, invalid ...string,
 ) {
 	f.Helper()

@@ -23,7 +23,6 @@ var awkwardMachines = map[string]func(t *testing.T) counterMachine{
 	"slow snapshot":  func(*testing.T) counterMachine { return &slowSnapshot{} },
 	"empty state":    func(*testing.T) counterMachine { return &draining{} },
 	"unstable bytes": func(*testing.T) counterMachine { return &unstable{} },
-	"drained queue":  func(*testing.T) counterMachine { return &blank{} },
 	"large stream":   func(*testing.T) counterMachine { return &largeStream{} },
 	"slow command":   func(*testing.T) counterMachine { return &slowCommand{} },
 }
@@ -31,10 +30,10 @@ var awkwardMachines = map[string]func(t *testing.T) counterMachine{
 // reusing has one spare copy of its state and one buffer, and serializes slowly.
 type reusing struct {
 	counter
-	t      *testing.T
-	spare  int
-	buffer []byte
-	alive  atomic.Bool
+	t      *testing.T  `json:"-"`
+	spare  int         `json:"-"`
+	buffer []byte      `json:"-"`
+	alive  atomic.Bool `json:"-"`
 }
 
 func (r *reusing) Capture() func([]byte) []byte {
@@ -91,7 +90,7 @@ type draining struct{ counter }
 
 func (d *draining) Snapshot() []byte {
 	if d.sum == drained {
-		return nil
+		return []byte{}
 	}
 	return d.counter.Snapshot()
 }

@@ -137,8 +137,7 @@ func (c *awkwardCluster) play() {
 		c.run(name, c.service)
 		c.wantSum(name, `{"type":"get"}`)
 	}
-	// Only zero bytes that differ from the initial state need a second machine.
-	if _, mayNeed := c.newMachine().(*draining); !mayNeed && c.spare.Load() != 0 {
+	if c.spare.Load() != 0 {
 		c.t.Errorf("New was called %d times too often", c.spare.Load())
 	}
 }
@@ -169,19 +168,11 @@ func (c *awkwardCluster) write() {
 	for range 3 + c.random.IntN(8) {
 		n := 1 + c.random.IntN(9)
 		if c.random.IntN(2) == 0 {
-			n = c.emptySum() - c.sum
+			n = drained - c.sum
 		}
 		c.sum += n
 		c.wantSum(c.anyMember(), fmt.Sprintf(`{"type":"add","N":%d}`, n))
 	}
-}
-
-// emptySum returns the sum at which the snapshot may have zero bytes.
-func (c *awkwardCluster) emptySum() int {
-	if _, isBlank := c.newMachine().(*blank); isBlank {
-		return 0
-	}
-	return drained
 }
 
 func (c *awkwardCluster) pause() {

@@ -80,17 +80,6 @@ func TestOneSlowSnapshotDoesNotEndTheComparisons(t *testing.T) {
 	})
 }
 
-func TestNoRegularComparisonWithSnapshotsOff(t *testing.T) {
-	inRegularNodes(t, 1<<30, &flawed{inState: 1}, func(c regularNodes) {
-		if n := c.machines[0].snapshots.Load() + c.after(12, "unknown snapshots are off"); n > 0 {
-			c.t.Errorf("%d snapshots", n)
-		}
-		c.want("differs")
-		c.add(1)
-		c.after(12, "differs")
-	})
-}
-
 func TestRestartedMemberIsComparedAgain(t *testing.T) {
 	inRegularNodes(t, 0, &flawed{}, func(c regularNodes) {
 		c.after(6, "same")
@@ -101,14 +90,5 @@ func TestRestartedMemberIsComparedAgain(t *testing.T) {
 			c.t.Errorf("the status does not show the restart after %+v", n3)
 		}
 		c.after(6, "differs")
-	})
-}
-
-func TestStubSnapshotFailsOnlyTheComparison(t *testing.T) {
-	inRegularNodes(t, 1<<30, &flawed{fails: true}, func(c regularNodes) {
-		c.want("unknown panic: no bytes")
-		if cause := statusOf(c.node("n3")).SnapshotError; cause != "" {
-			c.t.Error(cause)
-		}
 	})
 }

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io/fs"
 
-	"maelraft/internal/capture"
 	"maelraft/maelstrom/internal/backend"
 	"maelraft/raft"
 	"maelraft/raft/driver"
@@ -31,9 +30,6 @@ func (n *Node) remedy(cause error) string {
 	case errors.As(cause, new(*raft.ConflictError)):
 		return "Do not restart the node, which may have the last copy of acknowledged writes: stop " +
 			"it, and run 'backup --offline --allow-removed' on its directory"
-	case errors.Is(cause, capture.ErrMerged):
-		return "After a plain restart, the node can fail in the same way. Keep the directory, and " +
-			"use a version of the service whose Restore replaces the whole state"
 	case errors.Is(cause, driver.ErrRestore):
 		return "A plain restart fails again. Keep the directory, and use a version of the service " +
 			"that can restore the snapshot"

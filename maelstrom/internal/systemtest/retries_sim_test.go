@@ -82,7 +82,7 @@ func (c *chain) ended(op kv.Command, o outcome) {
 // digest tells apart states of the store or of what is remembered of requests.
 func digest(m driver.StateMachine[command, result]) uint64 {
 	h := fnv.New64a()
-	_, _ = h.Write(m.Snapshot())
+	_, _ = h.Write(m.(driver.Snapshotter).Snapshot())
 	return h.Sum64()
 }
 

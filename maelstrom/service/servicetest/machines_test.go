@@ -27,9 +27,9 @@ type testService = service.Service[command, result]
 type pool struct {
 	Items  map[string][]byte
 	Count  int64
-	hidden int64
-	raw    []byte
-	hooks  hooks
+	hidden int64  `json:"-"`
+	raw    []byte `json:"-"`
+	hooks  hooks  `json:"-"`
 }
 
 type hooks struct {
@@ -123,7 +123,7 @@ func withApply(apply func(*pool, command, *result)) testService {
 }
 
 type capturer struct {
-	service.Machine[command, result]
+	*pool
 	capture func() func([]byte) []byte
 }
 

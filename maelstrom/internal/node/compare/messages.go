@@ -41,8 +41,7 @@ type Condition struct {
 	// LastTook is the Took of its last hash, even if the leader has not waited for that.
 	LastTook time.Duration `json:"last_took_ns,omitempty"`
 	// Unstable says that the member has got different bytes for one state, and gives no hash.
-	Unstable     bool `json:"unstable,omitempty"`
-	SnapshotsOff bool `json:"snapshots_off,omitempty"`
+	Unstable bool `json:"unstable,omitempty"`
 	// MayBlock says that a capture delays the member's requests for an unknown time. The last one,
 	// for any purpose, did so for Blocked.
 	MayBlock bool          `json:"may_block,omitempty"`

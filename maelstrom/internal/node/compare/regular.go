@@ -146,8 +146,6 @@ func isDue(last *backend.Comparison, poll round) bool {
 func (c *Comparer) obstacle(poll round) string {
 	for _, a := range poll.answers {
 		switch {
-		case a.SnapshotsOff:
-			return "snapshots are off"
 		case a.Unstable:
 			return unstableReason
 		case a.Blocked > c.timeout/trialShare:
