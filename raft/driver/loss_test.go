@@ -49,6 +49,11 @@ type marshaled struct {
 	count int
 }
 
+func (m *marshaled) Apply(index raft.Index, item int) int {
+	m.count++
+	return m.orders.Apply(index, item)
+}
+
 func (m *marshaled) Snapshot() []byte           { b, _ := json.Marshal(m); return b }
 func (m *marshaled) Restore(state []byte) error { return json.Unmarshal(state, m) }
 
