@@ -76,13 +76,9 @@ func LegacyMethodsOf(t reflect.Type) Methods {
 // IsInlined reports whether package json writes the fields of a struct's field as those of the
 // struct itself. It then calls no method of that field's type.
 func IsInlined(parent reflect.Type, f reflect.StructField) bool {
-	t := f.Type
-	if t.Kind() == reflect.Pointer {
-		t = t.Elem()
-	}
-	name, options, _ := strings.Cut(f.Tag.Get("json"), ",")
-	isEmbedded := f.Anonymous || slices.Contains(strings.Split(options, ","), "embed")
-	return isEmbedded && name == "" && t.Kind() == reflect.Struct && !MethodsOf(parent).Any()
+	name, _, _ := strings.Cut(f.Tag.Get("json"), ",")
+	isEmbedded := name == "" && (f.Anonymous || hasOption(f, "embed"))
+	return isEmbedded && pointee(f.Type).Kind() == reflect.Struct && !MethodsOf(parent).Any()
 }
 
 // cached returns the value of a key, and computes it if the cache lacks it.

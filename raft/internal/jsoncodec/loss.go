@@ -8,7 +8,6 @@ import (
 	"maps"
 	"math/big"
 	"reflect"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -23,44 +22,27 @@ import (
 const maxExactDepth = 16
 
 // IsExact reports whether JSON carries every value of a type, provided that its strings are UTF-8.
-func IsExact(t reflect.Type) bool { return isExact(t, 0) }
+func IsExact(t reflect.Type) bool { return hasOnlyData(t, 0) && jsontype.Check(t, nil) == nil }
 
-func isExact(t reflect.Type, depth int) bool {
+// hasOnlyData reports whether a type has no pointer, whose value decides whether JSON carries it,
+// and no encoding of its own, which may fail.
+func hasOnlyData(t reflect.Type, depth int) bool {
 	if depth > maxExactDepth || jsontype.MethodsOf(t).Any() {
 		return false
 	}
 	switch t.Kind() {
-	case reflect.Interface, reflect.Pointer:
-		return false
 	case reflect.Map:
-		return isExact(t.Key(), depth+1) && isExact(t.Elem(), depth+1)
+		return hasOnlyData(t.Key(), depth+1) && hasOnlyData(t.Elem(), depth+1)
 	case reflect.Array, reflect.Slice:
-		return isExact(t.Elem(), depth+1)
+		return hasOnlyData(t.Elem(), depth+1)
 	case reflect.Struct:
-		return hasExactFields(t, depth)
-	}
-	return true
-}
-
-// exactTag matches the tags that lose nothing. Any other may, as omitzero and embed do.
-var exactTag = regexp.MustCompile(`^([\w.][\w.-]*)?(,omitempty|,string)*$`)
-
-func hasExactFields(t reflect.Type, depth int) bool {
-	var names []string
-	for f := range t.Fields() {
-		tag := f.Tag.Get("json")
-		mayBeOmitted := !f.IsExported() || !exactTag.MatchString(tag)
-		if mayBeOmitted || f.Anonymous || !isExact(f.Type, depth+1) {
-			return false
+		for f := range t.Fields() {
+			if !hasOnlyData(f.Type, depth+1) {
+				return false
+			}
 		}
-		name, _, _ := strings.Cut(tag, ",")
-		tagIsTaken := name != "" && slices.Contains(names, name)
-		if slices.Contains(names, f.Name) || tagIsTaken {
-			return false // JSON omits fields whose names conflict
-		}
-		names = append(names, f.Name, name)
 	}
-	return true
+	return t.Kind() != reflect.Pointer
 }
 
 // IsSame reports whether a value and its copy from JSON mean the same. It is reflect.DeepEqual,
