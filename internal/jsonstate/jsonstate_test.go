@@ -111,12 +111,12 @@ func TestValueThatJSONCannotCarryFailsTheSnapshot(t *testing.T) {
 		Name        string
 	}
 	for want, change := range map[string]func(*machine){
-		"Next and Ring refer to the same": func(m *machine) { m.Ring = &node{}; m.Ring.Next = m.Ring },
-		"Same and Stock refer to the":     func(m *machine) { m.Same = m.Stock },
-		"Line and Lines refer to the":     func(m *machine) { m.Line = &m.Lines[1] },
-		"List points to nil":              func(m *machine) { m.List = new([]int) },
-		"NaN":                             func(m *machine) { m.Rate = math.NaN() },
-		"not UTF-8":                       func(m *machine) { m.Name = "\xff" },
+		"refer to the same memory":    func(m *machine) { m.Ring = &node{}; m.Ring.Next = m.Ring },
+		"Same and Stock refer to the": func(m *machine) { m.Same = m.Stock },
+		"Line and Lines refer to the": func(m *machine) { m.Line = &m.Lines[1] },
+		"List points to nil":          func(m *machine) { m.List = new([]int) },
+		"NaN":                         func(m *machine) { m.Rate = math.NaN() },
+		"not UTF-8":                   func(m *machine) { m.Name = "\xff" },
 		"nested too deeply": func(m *machine) {
 			for range 100_000 {
 				m.Ring = &node{m.Ring}

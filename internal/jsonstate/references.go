@@ -3,6 +3,7 @@ package jsonstate
 import (
 	"cmp"
 	"fmt"
+	"iter"
 	"reflect"
 	"slices"
 
@@ -19,26 +20,29 @@ const maxDepth = 30_000
 // target is the memory to which a pointer, a slice or a map refers.
 type target struct {
 	start, end uintptr
-	field      string // the innermost one that holds the reference
+	field      *string // the innermost one that holds the reference
 }
 
 // references collects the targets in a state.
 type references struct {
 	targets []target
-	fields  map[uintptr]string // by start; a repeated target ends the walk, which may be a cycle
 	isLeaf  map[reflect.Type]bool
 }
 
 // checkReferences returns an error if the references of a machine would not be restored.
 func checkReferences(machine reflect.Value) error {
-	r := &references{fields: map[uintptr]string{}, isLeaf: map[reflect.Type]bool{}}
-	if err := r.follow(machine, "the machine", 0); err != nil {
+	r := &references{targets: make([]target, 0, 32), isLeaf: map[reflect.Type]bool{}}
+	if err := r.follow(machine, new("the machine"), 0); err != nil {
 		return err
 	}
+	return r.checkOverlaps()
+}
+
+func (r *references) checkOverlaps() error {
 	slices.SortFunc(r.targets, func(a, b target) int { return cmp.Compare(a.start, b.start) })
 	for i := 1; i < len(r.targets); i++ {
 		if a, b := r.targets[i-1], r.targets[i]; b.start < a.end {
-			return sharedError(a.field, b.field)
+			return sharedError(*a.field, *b.field)
 		}
 	}
 	return nil
@@ -64,9 +68,9 @@ func (r *references) mayRefer(t reflect.Type) bool {
 }
 
 // follow records the references in a value.
-func (r *references) follow(v reflect.Value, field string, depth int) error {
+func (r *references) follow(v reflect.Value, field *string, depth int) error {
 	if depth > maxDepth {
-		return fmt.Errorf("%s is nested too deeply for JSON; use a slice or a map", field)
+		return fmt.Errorf("%s is nested too deeply for JSON; use a slice or a map", *field)
 	}
 	if !r.mayRefer(v.Type()) {
 		return nil
@@ -78,25 +82,47 @@ func (r *references) follow(v reflect.Value, field string, depth int) error {
 	case reflect.Pointer:
 		return r.followPointer(v, field, depth)
 	case reflect.Struct:
-		for _, f := range jsontype.StructOf(v.Type()).Fields {
-			if err := r.follow(v.FieldByIndex(f.Index), f.Path, depth+1); err != nil {
+		fields := jsontype.StructOf(v.Type()).Fields
+		for i := range fields {
+			if err := r.follow(v.FieldByIndex(fields[i].Index), &fields[i].Path, depth+1); err != nil {
 				return err
 			}
 		}
-	default:
-		if !r.mayRefer(v.Type().Elem()) {
-			return nil
-		}
-		for _, element := range v.Seq2() {
-			if err := r.follow(element, field, depth+1); err != nil {
-				return err
-			}
+		return nil
+	}
+	if !r.mayRefer(v.Type().Elem()) {
+		return nil
+	}
+	for element := range elements(v) {
+		if err := r.follow(element, field, depth+1); err != nil {
+			return err
 		}
 	}
 	return nil
 }
 
-func (r *references) followPointer(v reflect.Value, field string, depth int) error {
+// elements yields those of an array, a slice or a map. Value.Seq2 would allocate for each.
+func elements(v reflect.Value) iter.Seq[reflect.Value] {
+	return func(yield func(reflect.Value) bool) {
+		if v.Kind() != reflect.Map {
+			for i := range v.Len() {
+				if !yield(v.Index(i)) {
+					return
+				}
+			}
+			return
+		}
+		element := reflect.New(v.Type().Elem()).Elem()
+		for entry := v.MapRange(); entry.Next(); {
+			element.SetIterValue(entry)
+			if !yield(element) {
+				return
+			}
+		}
+	}
+}
+
+func (r *references) followPointer(v reflect.Value, field *string, depth int) error {
 	if v.IsNil() {
 		return nil
 	}
@@ -104,14 +130,14 @@ func (r *references) followPointer(v reflect.Value, field string, depth int) err
 	case reflect.Pointer, reflect.Slice, reflect.Map:
 		if v.Elem().IsNil() && depth > 0 {
 			return fmt.Errorf("%s points to nil, and would come back as nil itself; let it point to "+
-				"an empty value", field)
+				"an empty value", *field)
 		}
 	}
 	return r.follow(v.Elem(), field, depth+1)
 }
 
 // record records the target of a value, if it has one.
-func (r *references) record(v reflect.Value, field string) error {
+func (r *references) record(v reflect.Value, field *string) error {
 	var size uintptr
 	switch v.Kind() {
 	case reflect.Pointer:
@@ -124,11 +150,13 @@ func (r *references) record(v reflect.Value, field string) error {
 	if size == 0 || v.IsNil() {
 		return nil
 	}
-	start := v.Pointer()
-	if other, isRepeated := r.fields[start]; isRepeated {
-		return sharedError(other, field)
+	if len(r.targets) == cap(r.targets) {
+		// A check at each growth ends the walk through a cycle, and costs little in total.
+		if err := r.checkOverlaps(); err != nil {
+			return err
+		}
+		r.targets = slices.Grow(r.targets, 3*len(r.targets))
 	}
-	r.fields[start] = field
-	r.targets = append(r.targets, target{start, start + size, field})
+	r.targets = append(r.targets, target{v.Pointer(), v.Pointer() + size, field})
 	return nil
 }
