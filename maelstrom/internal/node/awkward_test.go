@@ -9,7 +9,6 @@ import (
 	"path/filepath"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -22,7 +21,8 @@ import (
 )
 
 // Each seed shuffles writes, comparisons, backups, restarts, pauses, a join and a stop during a
-// command. Every value must be right, and no node may raise an alarm.
+// command. Every value must be right, no node may raise an alarm, and none may experiment on its
+// machine.
 func TestAwkwardMachines(t *testing.T) {
 	for name, newMachine := range awkwardMachines {
 		t.Run(name, func(t *testing.T) { testAwkwardMachine(t, newMachine) })
@@ -43,13 +43,15 @@ func testAwkwardMachine(t *testing.T, newMachine func(*testing.T) counterMachine
 
 type awkwardCluster struct {
 	servedNodes
-	service    service.Service[addition, addition]
-	newMachine func() counterMachine
-	spare      atomic.Int64 // the calls of service.New beyond one for each start
-	random     *rand.Rand
-	members    []string
-	sum        int
-	pending    sync.WaitGroup // comparisons and the transfers of backups, which run beside the steps
+	service      service.Service[addition, addition]
+	newMachine   func() counterMachine
+	made         []counterMachine // by service.New
+	starts       int
+	compactAfter int // entries
+	random       *rand.Rand
+	members      []string
+	sum          int
+	pending      sync.WaitGroup // comparisons and transfers of backups, which run beside the steps
 }
 
 // streamedDisk is a storage that streams its snapshots.
@@ -94,20 +96,31 @@ func newAwkwardCluster(
 	t.Cleanup(func() { time.Sleep(time.Second) }) // the links end after their last delay
 	c := &awkwardCluster{
 		service: counterService(nil), random: rand.New(rand.NewPCG(seed, 0)),
-		members: slices.Clone(three),
+		members: slices.Clone(three), compactAfter: 7,
 	}
-	c.t, c.newMachine = t, func() counterMachine { return newMachine(t) }
-	c.service.New = func() counterMachine { c.spare.Add(1); return newMachine(t) }
+	c.t = t
+	c.newMachine = func() counterMachine {
+		m := newMachine(t)
+		if calls := callsOf(m); calls != nil {
+			calls.self = calls
+		}
+		return m
+	}
+	c.service.New = func() counterMachine {
+		c.made = append(c.made, c.newMachine())
+		return c.made[len(c.made)-1]
+	}
+	_, isSlow := c.newMachine().(*slowCommand)
 	memories, root := map[string]*memory{}, t.TempDir()
 	c.configure = func(cfg *Config) {
-		c.spare.Add(-1)
+		c.starts++
 		if memories[cfg.ID] == nil {
 			memories[cfg.ID] = &memory{}
 		}
 		cfg.Nodes, cfg.Storage = []string{"n1", "n2", "n3", "n4"}, memories[cfg.ID]
-		cfg.Settings.SnapshotEntries, cfg.Settings.TrailingBytes = 7, 1
+		cfg.Settings.SnapshotEntries, cfg.Settings.TrailingBytes = c.compactAfter, 1
 		cfg.Log = alarmLog(t)
-		if _, isSlow := c.newMachine().(*slowCommand); isSlow {
+		if isSlow {
 			cfg.Log = slog.New(slog.DiscardHandler) // the node rightly names the call
 		}
 		if streams {
@@ -121,6 +134,7 @@ func newAwkwardCluster(
 }
 
 func (c *awkwardCluster) play() {
+	c.checkQuietBeginning()
 	steps := slices.Repeat([]func(){c.write, c.write, c.compare, c.backUp, c.restart, c.pause}, 3)
 	steps = append(steps, c.join, c.stopDuringCommand)
 	c.random.Shuffle(len(steps), func(i, j int) { steps[i], steps[j] = steps[j], steps[i] })
@@ -130,15 +144,45 @@ func (c *awkwardCluster) play() {
 	c.pending.Wait()
 	time.Sleep(10 * time.Second)
 	c.checkFinalComparison()
+	c.compactAfter = 1000 // so that the last starts need no snapshot
 	for _, name := range c.members {
 		if s := c.node(name).Status(); s.Snapshot == 0 {
 			c.t.Errorf("%s has no snapshot", name)
 		}
 		c.run(name, c.service)
 		c.wantSum(name, `{"type":"get"}`)
+		c.wantOnlyRestores(c.made[len(c.made)-1], 1)
 	}
-	if c.spare.Load() != 0 {
-		c.t.Errorf("New was called %d times too often", c.spare.Load())
+	if len(c.made) != c.starts {
+		c.t.Errorf("%d starts called New %d times", c.starts, len(c.made))
+	}
+	if calls := callsOnCopies.Swap(0); calls != 0 {
+		c.t.Errorf("%d snapshots or restores were of a machine that New has not made", calls)
+	}
+}
+
+// checkQuietBeginning writes and restarts while the log is too short for a snapshot.
+func (c *awkwardCluster) checkQuietBeginning() {
+	c.sum++
+	c.wantSum("n1", `{"type":"add","N":1}`)
+	c.restart()
+	time.Sleep(time.Second)
+	for _, m := range c.made {
+		c.wantOnlyRestores(m, 0)
+	}
+}
+
+func (c *awkwardCluster) wantOnlyRestores(m counterMachine, want int64) {
+	calls := callsOf(m)
+	if calls == nil {
+		return
+	}
+	_, isMeasured := m.(*largeStream) // a node watches whether a large state shrinks
+	if got := calls.snapshots.Load(); got != 0 && !isMeasured {
+		c.t.Errorf("%d snapshots that nothing needs", got)
+	}
+	if got := calls.restores.Load(); got != want {
+		c.t.Errorf("%d restores, want %d", got, want)
 	}
 }
 
