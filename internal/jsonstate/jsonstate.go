@@ -5,8 +5,6 @@ package jsonstate
 import (
 	"cmp"
 	"encoding/json"
-	"encoding/json/jsontext"
-	jsonv2 "encoding/json/v2"
 	"errors"
 	"fmt"
 	"reflect"
@@ -53,6 +51,11 @@ func Of(machine any) (*State, error) {
 		return s, checkReplaceable(t)
 	}
 	s.layout = jsontype.StructOf(t)
+	isStored := func(f jsontype.Field) bool { return !isTool(f) }
+	if t.Size() > 0 && !slices.ContainsFunc(s.layout.Fields, isStored) {
+		return nil, errors.New("it has no field with data, so its state is elsewhere; move that into " +
+			"exported fields")
+	}
 	if err := s.findMutex(); err != nil {
 		return nil, err
 	}
@@ -117,7 +120,7 @@ func (s *State) Snapshot() (text []byte, err error) {
 		return nil, err
 	}
 	machine := s.machine.Interface()
-	text, err = jsonv2.Marshal(machine, json.DefaultOptionsV1(), jsontext.AllowDuplicateNames(false))
+	text, err = json.Marshal(machine)
 	if err != nil {
 		return nil, err
 	}

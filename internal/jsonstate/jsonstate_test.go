@@ -8,6 +8,7 @@ import (
 	"reflect"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -25,9 +26,10 @@ type (
 		N int
 	}
 	// Base is embedded in machines.
-	Base struct{ N int }
-	base struct{ Items map[string]int }
-	node struct{ Next *node }
+	Base    struct{ N int }
+	base    struct{ Items map[string]int }
+	node    struct{ Next *node }
+	counted struct{ Hits atomic.Int64 }
 
 	ownJSON       struct{ n int }
 	lockedOwnJSON struct {
@@ -85,14 +87,19 @@ func TestRefusalNamesTheField(t *testing.T) {
 		"field M has the option omitempty": &struct {
 			M map[int]int `json:",omitempty"`
 		}{},
-		"field Shards.mu is a mutex":    &struct{ Shards [4]struct{ mu sync.Mutex } }{},
-		"field Notify is a mutex":       &struct{ Notify func() }{},
-		"field b is a second mutex":     &struct{ a, b sync.Mutex }{},
-		"only one direction":            new(writeOnly),
-		"those of an embedded field":    &stamped{},
-		"would clear the field mu":      &lockedOwnJSON{},
-		"pass a pointer":                Base{},
-		"it is nil; pass an empty mach": (*Base)(nil),
+		"field Shards.mu is a mutex": &struct{ Shards [4]struct{ mu sync.Mutex } }{},
+		"field Notify is a mutex":    &struct{ Notify func() }{},
+		"field b is a second mutex": &struct {
+			a, b sync.Mutex
+			N    int
+		}{},
+		"no field with data":                             &struct{ in, out chan int }{},
+		"field Hits.v is private to package sync/atomic": &counted{},
+		"only one direction":                             new(writeOnly),
+		"those of an embedded field":                     &stamped{},
+		"would clear the field mu":                       &lockedOwnJSON{},
+		"pass a pointer":                                 Base{},
+		"it is nil; pass an empty mach":                  (*Base)(nil),
 	} {
 		if _, err := jsonstate.Of(machine); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)

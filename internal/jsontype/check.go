@@ -12,11 +12,12 @@ import (
 //
 // Check skips the fields of t itself that isExempt selects, unless that is nil.
 func Check(t reflect.Type, isExempt func(Field) bool) error {
+	c := checker{visited: map[place]bool{}, home: t.PkgPath()}
 	at := place{t, true}
 	if isExempt != nil && t.Kind() == reflect.Struct && !MethodsOf(t).Any() {
-		return checker{}.fields(at, "", isExempt)
+		return c.fields(at, "", isExempt)
 	}
-	return checker{}.value(at, "")
+	return c.value(at, "")
 }
 
 // place is where a value is kept. Package json cannot take the address of a map's element.
@@ -25,14 +26,17 @@ type place struct {
 	hasAddress bool
 }
 
-// checker has the places that have been visited. Its methods get the path from the outermost value.
-type checker map[place]bool
+// checker is one walk through a type. Its methods get the path from the outermost value.
+type checker struct {
+	visited map[place]bool
+	home    string // the package of the outermost type, if that has a name
+}
 
 func (c checker) value(at place, path string) error {
-	if c[at] {
+	if c.visited[at] {
 		return nil
 	}
-	c[at] = true
+	c.visited[at] = true
 	if MethodsOf(at.Type).Any() {
 		return c.methods(at, path)
 	}
@@ -81,6 +85,10 @@ func (c checker) fields(at place, path string, isExempt func(Field) bool) error 
 			continue
 		}
 		path := path + "." + f.Path
+		if !f.IsExported() && c.home != "" && f.PkgPath != c.home {
+			return refusal(path, fmt.Errorf("is private to package %s; use a type with exported fields",
+				f.PkgPath))
+		}
 		if err := f.loss(); err != nil {
 			return refusal(path, err)
 		}
@@ -99,7 +107,7 @@ func (f Field) loss() error {
 		return errors.New("belongs to an embedded pointer; embed the struct itself")
 	case IsTool(f.Type):
 		return errors.New("is a mutex, a logger, a channel or a function, which JSON cannot hold; " +
-			"make it an unexported field of the outermost struct")
+			"only the outermost struct may have one, unexported")
 	case IsTagged(f.StructField):
 		return errors.New(`has the tag json:"-", and would be missing or stale after a restore; ` +
 			"export it and remove the tag")

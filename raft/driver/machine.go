@@ -15,9 +15,9 @@ import (
 // Unless the machine is a [Snapshotter], the library stores it as encoding/json does, so it must be
 // a pointer or a map. The start fails if JSON would lose or alter a part of its type, such as an
 // unexported field, a field with the tag json:"-", or an interface. A type with its own JSON or
-// text methods is trusted. The machine's own struct may also have channels, functions, loggers of
-// the standard library and one mutex. Those are neither stored nor changed, and the library holds
-// that mutex while it reads or replaces the state.
+// text methods is trusted. Beside its data, the machine's own struct may have channels, functions,
+// loggers of the standard library and one mutex. Those are neither stored nor changed, and the
+// library holds that mutex while it reads or replaces the state.
 //
 // A snapshot of such a machine fails if JSON cannot carry a value: NaN, a string that is not UTF-8,
 // a pointer to nil, or memory that two pointers, maps or slices share. An empty slice with the
