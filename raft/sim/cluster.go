@@ -188,9 +188,18 @@ func (c *Cluster[C, R]) replaceDisk(m *member[C, R]) {
 func (c *Cluster[C, R]) member(id raft.NodeID) *member[C, R] {
 	m := c.nodes[id]
 	if m == nil {
-		panic(fmt.Sprintf("sim: unknown node %q; the cluster has %v", id, c.IDs))
+		c.misused(fmt.Sprintf("unknown node %q; the cluster has %v", id, c.IDs))
 	}
 	return m
+}
+
+// misused panics. It names an earlier violation too, such as a refused machine, because the caller
+// may not have checked for one.
+func (c *Cluster[C, R]) misused(what string) {
+	if err := c.Err(); err != nil {
+		what += fmt.Sprintf(". The run has already failed: %v", err)
+	}
+	panic("sim: " + what)
 }
 
 // Now returns the virtual time since the start.
@@ -206,7 +215,11 @@ func (c *Cluster[C, R]) Node(id raft.NodeID) *raft.Node {
 
 // Machine returns the state machine of a node's current incarnation.
 func (c *Cluster[C, R]) Machine(id raft.NodeID) driver.StateMachine[C, R] {
-	return c.member(id).replica.Machine
+	m := c.member(id)
+	if m.replica == nil {
+		c.misused(fmt.Sprintf("the node %s is not running", id))
+	}
+	return m.replica.Machine
 }
 
 // Leader returns the leader with the highest term, ignoring failed nodes, or "" if there is none.
@@ -399,7 +412,7 @@ func (c *Cluster[C, R]) start(m *member[C, R]) {
 	}
 	replica, err := driver.NewReplica(settings, storage, c.machine(), c.codec, m.clock.localTime(c.now))
 	if err != nil {
-		c.Violate("a disk is always good enough to start from", "%s: %v", id, err)
+		c.Violate("a node starts from its machine and its disk", "%s: %v", id, err)
 		return
 	}
 	replica.Send = func(messages []raft.Message) {
