@@ -123,7 +123,7 @@ func (r *replica) advanceRecovery() {
 			r.skipForgottenTickets(used) // this leader stays, and ignores the lower ones
 		}
 	}
-	if r.mayFound() && v.poll.showsEmptyVoters(r.ID, v.term) {
+	if r.mayFound() && v.poll.showsEmptyLogs(r.ID, v.term) {
 		if v.poll.confirmsEarlierPass(r.ID) {
 			r.found()
 			return
@@ -204,7 +204,7 @@ func (r *replica) fillRecovery(s *Status) {
 		return
 	}
 	if !r.hasRecoveryTerm() || !v.poll.hasSeenEntries() {
-		s.Awaited = v.poll.missing(r.ID, v.poll.terms, v.term)
+		s.Awaited = v.poll.missing(r.ID, v.term)
 	}
 	s.Configuration.Addresses = v.poll.newest.Config.Addresses // the network needs them for the poll
 }

@@ -38,6 +38,10 @@ type poll struct {
 	// Recovering.
 	terms, intactTerms map[NodeID]Term
 
+	// mayHaveEntries are the nodes whose logs must be empty in a new cluster: the initial voters,
+	// each node that has reported entries, and the voters in its log. Those voters alone would not
+	// do, because an outdated log may name none but the recovering node.
+	mayHaveEntries []NodeID
 	// The requests of a pass have their own nonce, so its replies are newer than all earlier ones.
 	pass uint64
 	// These have the term and the run of each node that has reported an empty log in this pass.
@@ -58,7 +62,7 @@ func newPoll(own *Configuration) poll {
 	return poll{
 		terms: map[NodeID]Term{}, intactTerms: map[NodeID]Term{},
 		emptyTerms: map[NodeID]Term{}, emptyRuns: map[NodeID]uint64{},
-		newest: RecoveryReply{Config: *own},
+		newest: RecoveryReply{Config: *own}, mayHaveEntries: own.Voters,
 	}
 }
 
@@ -78,6 +82,10 @@ func (p *poll) record(m core.Message, reply RecoveryReply) {
 	p.terms[m.From] = max(p.terms[m.From], m.Term)
 	if !reply.Recovering {
 		p.intactTerms[m.From] = max(p.intactTerms[m.From], m.Term)
+	}
+	if reply.LastIndex > 0 {
+		voters := with(reply.Config.Voters, reply.Config.Outgoing)
+		p.mayHaveEntries = with(with(p.mayHaveEntries, voters), []NodeID{m.From})
 	}
 	if reply.LastIndex == 0 && m.Term >= p.emptyTerms[m.From] {
 		p.emptyTerms[m.From] = m.Term
@@ -99,9 +107,9 @@ func (p *poll) otherVoters(self NodeID) []NodeID {
 }
 
 // missing returns the other voters that have not reported the given term or a later one.
-func (p *poll) missing(self NodeID, reported map[NodeID]Term, least Term) []NodeID {
+func (p *poll) missing(self NodeID, least Term) []NodeID {
 	return slices.DeleteFunc(p.otherVoters(self), func(id NodeID) bool {
-		term, hasReplied := reported[id]
+		term, hasReplied := p.terms[id]
 		return hasReplied && term >= least
 	})
 }
@@ -122,7 +130,7 @@ func (p *poll) target(self NodeID, mayFound bool) (Term, Index) {
 		return p.leaderTerm, p.leader.Config.Index // without a vote, it need not depose the leader
 	}
 	// Any voter may be a candidate that holds a forgotten vote, so a quorum is not enough.
-	if !p.newest.Config.Votes(self) || len(p.missing(self, p.terms, 0)) > 0 {
+	if !p.newest.Config.Votes(self) || len(p.missing(self, 0)) > 0 {
 		return 0, 0
 	}
 	var highest Term
@@ -138,21 +146,27 @@ func (p *poll) target(self NodeID, mayFound bool) (Term, Index) {
 
 func (p *poll) hasSeenEntries() bool { return p.newest.LastIndex > 0 }
 
-// showsEmptyVoters reports whether each voter has reported an empty log in this pass, and can get
-// no older entry. The recovering node may have been their leader, and its entries may be in flight.
-// So they must have reached its new term, unless all were in term 0 and so had elected no leader.
-func (p *poll) showsEmptyVoters(self NodeID, recoveryTerm Term) bool {
-	if recoveryTerm == 1 {
-		return len(p.missing(self, p.emptyTerms, 0)) == 0
+// showsEmptyLogs reports whether each node has reported an empty log in this pass, and can get no
+// older entry. The recovering node may have been their leader, and its entries may be in flight. So
+// they must have reached its new term, unless all were in term 0 and so had elected no leader.
+func (p *poll) showsEmptyLogs(self NodeID, recoveryTerm Term) bool {
+	for _, id := range except(p.mayHaveEntries, []NodeID{self}) {
+		term, isEmpty := p.emptyTerms[id]
+		if !isEmpty {
+			return false
+		}
+		if recoveryTerm > 1 && term < recoveryTerm {
+			return false
+		}
 	}
-	return len(p.missing(self, p.emptyTerms, recoveryTerm)) == 0
+	return true
 }
 
 // confirmsEarlierPass reports whether the same runs have reported empty logs in two passes. A log
 // does not become empty during a run, so all were empty at once, when the second pass began. One
 // pass does not show that: the voters may be wiped in turn, and recover from each other.
 func (p *poll) confirmsEarlierPass(self NodeID) bool {
-	for _, id := range p.otherVoters(self) {
+	for _, id := range except(p.mayHaveEntries, []NodeID{self}) {
 		run, wasEmpty := p.earlierEmptyRuns[id]
 		if !wasEmpty || run != p.emptyRuns[id] {
 			return false

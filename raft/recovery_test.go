@@ -221,6 +221,32 @@ func TestVotersMustBeEmptyAtOneTime(t *testing.T) {
 	}
 }
 
+// The node was the only voter for a while, and has restarted since its first step.
+func TestOutdatedLogShowsNoNewCluster(t *testing.T) {
+	for _, c := range []struct {
+		outdated NodeID
+		config   string
+		empty    []NodeID
+	}{
+		{"n1", "n2", nil},
+		{"n4", "n2", []NodeID{"n1", "n3"}},
+		{"n1", "n2 n4", []NodeID{"n1", "n3"}},
+		{"n1", "n2, outgoing n4", []NodeID{"n1", "n3"}},
+	} {
+		s := soloWiped(t)
+		s.restart()
+		s.answer(c.outdated, 6, 1, c.config)
+		for range 3 {
+			for _, id := range c.empty {
+				s.answerAsEmpty(id, 6, 1)
+			}
+		}
+		if s.votes() {
+			t.Errorf("%+v: the node votes", c)
+		}
+	}
+}
+
 func TestRepeatedReplyIsNoSecondPass(t *testing.T) {
 	s, _ := soloEmpty(t, "n1 n2", Settings{})
 	reply := s.recoveryReply(0, "n1 n2")
