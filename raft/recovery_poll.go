@@ -39,10 +39,11 @@ type poll struct {
 	terms, intactTerms map[NodeID]Term
 
 	// mayHaveEntries are the nodes whose logs must be empty in a new cluster: the initial voters,
-	// each node that has reported entries, and the voters in its log. Those voters alone would not
-	// do, because an outdated log may name none but the recovering node.
+	// each node that has reported entries, and the voters in its log. The voters of the newest log
+	// are not enough, because it may be outdated, and name only the recovering node.
 	mayHaveEntries []NodeID
-	// The requests of a pass have their own nonce, so its replies are newer than all earlier ones.
+	// A pass collects one report of an empty log from each of them, in as many rounds as that takes.
+	// Its requests have their own nonce, so its replies are newer than all earlier ones.
 	pass uint64
 	// These have the term and the run of each node that has reported an empty log in this pass.
 	emptyTerms       map[NodeID]Term
@@ -124,7 +125,7 @@ func (p *poll) hasIntactQuorum(g *Configuration, most Term) bool {
 }
 
 // target returns the term and the index that a node's log must reach. No forgotten vote or
-// acknowledgement counts in that term. It is zero if the replies do not show one yet.
+// acknowledgement counts in that term. The term is zero if the replies do not show one yet.
 func (p *poll) target(self NodeID, mayFound bool) (Term, Index) {
 	if p.hasIntactQuorum(&p.leader.Config, p.leaderTerm) {
 		return p.leaderTerm, p.leader.Config.Index // without a vote, it need not depose the leader

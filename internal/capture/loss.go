@@ -37,7 +37,7 @@ type omission struct {
 
 // omissionOf returns the rule for a machine, or nil if json.Marshal would omit nothing.
 func omissionOf(machine any) *omission {
-	t := structOf(reflect.TypeOf(machine))
+	t := jsontype.Pointee(reflect.TypeOf(machine))
 	fields := omittedFields(t)
 	if len(fields) == 0 {
 		return nil
@@ -52,10 +52,10 @@ func omittedFields(t reflect.Type) (names []string) {
 		return nil
 	}
 	if from, _ := optional.PromotedFrom(t, "Snapshot", nil); from >= 0 {
-		names = omittedFields(structOf(t.Field(from).Type))
+		names = omittedFields(jsontype.Pointee(t.Field(from).Type))
 	}
 	for f := range t.Fields() {
-		isEmbeddedStruct := f.Anonymous && structOf(f.Type).Kind() == reflect.Struct
+		isEmbeddedStruct := f.Anonymous && jsontype.Pointee(f.Type).Kind() == reflect.Struct
 		if !f.IsExported() && !isEmbeddedStruct && mayBeState(f) {
 			names = append(names, f.Name)
 		}
@@ -118,8 +118,8 @@ func (w unfailing) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// judge returns the error for a snapshot of a form. An empty object says nothing about a machine
-// that has applied no command, or whose state has been a map with other keys.
+// judge returns the error for a snapshot of a form. An empty object may be right before the first
+// command. It may also be an empty map, if the machine has restored a snapshot in another form.
 func (o *omission) judge(f form, hasApplied bool) error {
 	if f == otherForm {
 		o.hasOwnEncoding.Store(true)

@@ -1,6 +1,7 @@
 package capture
 
 import (
+	"errors"
 	"fmt"
 	"reflect"
 
@@ -17,21 +18,21 @@ type Snapshotter interface {
 	Restore(state []byte) error
 }
 
-// MethodsOf returns the Snapshot and Restore of a machine that has not been used yet: its own, or
-// else those of package jsonstate. It fails if the type shows that they would lose state.
-func MethodsOf(machine any) (Snapshotter, error) {
-	methods, err := methodsOf(machine)
+// SnapshotterOf returns the Snapshot and Restore of a machine that has not been used yet: its own,
+// or else those of package jsonstate. It fails if the type shows that they would lose state.
+func SnapshotterOf(machine any) (Snapshotter, error) {
+	methods, err := snapshotterOf(machine)
 	if err != nil {
 		return nil, fmt.Errorf("the state machine %T cannot be stored: %w", machine, err)
 	}
 	return methods, nil
 }
 
-func methodsOf(machine any) (Snapshotter, error) {
+func snapshotterOf(machine any) (Snapshotter, error) {
 	if machine == nil {
-		return nil, fmt.Errorf("it is nil")
+		return nil, errors.New("it is nil")
 	}
-	t := structOf(reflect.TypeOf(machine))
+	t := jsontype.Pointee(reflect.TypeOf(machine))
 	if own, ok := machine.(Snapshotter); ok {
 		return own, checkInherited(t)
 	}
@@ -46,14 +47,6 @@ func methodsOf(machine any) (Snapshotter, error) {
 		return nil, fmt.Errorf("%w, or give the machine the methods Snapshot and Restore", err)
 	}
 	return asJSON{state}, nil
-}
-
-// structOf returns the type to which a pointer refers, and any other type itself.
-func structOf(t reflect.Type) reflect.Type {
-	if t.Kind() == reflect.Pointer {
-		return t.Elem()
-	}
-	return t
 }
 
 // checkInherited returns an error if a type adds state to a machine whose Snapshot and Restore it
@@ -71,12 +64,12 @@ func checkInherited(t reflect.Type) error {
 				t.Field(from).Name, f.Name)
 		}
 	}
-	return checkInherited(structOf(t.Field(from).Type))
+	return checkInherited(jsontype.Pointee(t.Field(from).Type))
 }
 
 // mayBeState reports whether neither the type nor the tag of a field says that it is no state.
 func mayBeState(f reflect.StructField) bool {
-	return f.Type.Size() > 0 && f.Name != "_" && !jsontype.IsTool(f.Type) && !jsontype.IsTagged(f)
+	return f.Type.Size() > 0 && f.Name != "_" && !jsontype.IsTool(f.Type) && !jsontype.IsIgnored(f)
 }
 
 // asJSON has the methods of a machine that has none of its own.

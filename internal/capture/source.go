@@ -65,13 +65,13 @@ type Source struct {
 	blocked atomic.Int64          // see Blocked
 }
 
-// Of returns a Source for a machine, which must be unused and have no other. It fails as MethodsOf
-// does.
+// Of returns a Source for a machine, which must be unused and have no other. It fails as
+// SnapshotterOf does.
 func Of(m any) (*Source, error) {
 	if adapter, ok := m.(Adapter); ok {
 		return adapter.AdaptedSource(), nil
 	}
-	methods, err := MethodsOf(m)
+	methods, err := SnapshotterOf(m)
 	if err != nil {
 		return nil, err
 	}

@@ -3,8 +3,11 @@
 package jsonstate
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/json"
+	"encoding/json/jsontext"
+	jsonv2 "encoding/json/v2"
 	"errors"
 	"fmt"
 	"reflect"
@@ -41,7 +44,7 @@ func Of(machine any) (*State, error) {
 	}
 	s := &State{machine: v}
 	t := reflect.Indirect(v).Type()
-	if err := jsontype.Check(t, isTool); err != nil {
+	if err := jsontype.Check(t, isUntouched); err != nil {
 		return nil, err
 	}
 	if t.Kind() != reflect.Struct {
@@ -51,7 +54,7 @@ func Of(machine any) (*State, error) {
 		return s, checkReplaceable(t)
 	}
 	s.layout = jsontype.StructOf(t)
-	isStored := func(f jsontype.Field) bool { return !isTool(f) }
+	isStored := func(f jsontype.Field) bool { return !isUntouched(f) }
 	if t.Size() > 0 && !slices.ContainsFunc(s.layout.Fields, isStored) {
 		return nil, errors.New("it has no field with data, so its state is elsewhere; move that into " +
 			"exported fields")
@@ -60,11 +63,25 @@ func Of(machine any) (*State, error) {
 		return nil, err
 	}
 	s.initial, s.initialErr = s.Snapshot()
-	return s, nil
+	return s, s.checkOmitted()
 }
 
-// isTool reports whether a field of the machine itself is neither stored nor restored.
-func isTool(f jsontype.Field) bool {
+// checkOmitted refuses a map or a pointer that the machine starts with, but that would be nil after
+// a snapshot of an older version, which cannot be told from one that has omitted it.
+func (s *State) checkOmitted() error {
+	for i, isPresent := range s.layout.FieldsIn(s.initial) {
+		f := s.layout.Fields[i]
+		mayBeNil := f.Type.Kind() == reflect.Map || f.Type.Kind() == reflect.Pointer
+		if isPresent && f.MayBeOmitted && mayBeNil && !isUntouched(f) {
+			return fmt.Errorf("the field %s is set at the start, but its tag makes it nil after a "+
+				"snapshot that lacks it; remove the option omitzero or omitempty", f.Path)
+		}
+	}
+	return nil
+}
+
+// isUntouched reports whether a field of the machine itself is neither stored nor restored.
+func isUntouched(f jsontype.Field) bool {
 	failsMarshal := f.IsStored && (f.Type.Kind() == reflect.Func || f.Type.Kind() == reflect.Chan)
 	return jsontype.IsTool(f.Type) && !f.IsBehindPointer && !failsMarshal
 }
@@ -72,7 +89,7 @@ func isTool(f jsontype.Field) bool {
 // checkReplaceable checks a struct with its own JSON methods, which a restore replaces as a whole.
 func checkReplaceable(t reflect.Type) error {
 	for _, f := range jsontype.StructOf(t).Fields {
-		if jsontype.IsTool(f.Type) || jsontype.IsTagged(f.StructField) {
+		if jsontype.IsTool(f.Type) || jsontype.IsIgnored(f.StructField) {
 			return fmt.Errorf("it has JSON methods, so a restore would clear the field %s; move the "+
 				"state and those methods to the type of an exported field", f.Path)
 		}
@@ -120,11 +137,13 @@ func (s *State) Snapshot() (text []byte, err error) {
 		return nil, err
 	}
 	machine := s.machine.Interface()
-	text, err = json.Marshal(machine)
-	if err != nil {
-		return nil, err
+	var written bytes.Buffer
+	encoder := jsontext.NewEncoder(&written, json.DefaultOptionsV1(), jsontext.AllowInvalidUTF8(false))
+	if err := jsonv2.MarshalEncode(encoder, machine); err != nil {
+		return nil, fmt.Errorf("at or after %.200q: %w", encoder.StackPointer(), err)
 	}
-	return text, utf8json.Check(machine, text)
+	text = bytes.TrimSuffix(written.Bytes(), []byte("\n"))
+	return text, utf8json.Check(machine, text) // a type's own method may have replaced a byte
 }
 
 // Restore replaces the stored fields of the machine. After an error, it has changed nothing.
@@ -142,7 +161,7 @@ func (s *State) Restore(text []byte) error {
 	switch {
 	case s.layout != nil:
 		for _, f := range s.layout.Fields {
-			if !isTool(f) {
+			if !isUntouched(f) {
 				s.machine.Elem().FieldByIndex(f.Index).Set(restored.FieldByIndex(f.Index))
 			}
 		}
@@ -180,7 +199,7 @@ func (s *State) addMissing(restored reflect.Value, text []byte) error {
 	initial := sync.OnceValues(func() (reflect.Value, error) { return s.decode(s.initial) })
 	for i, isPresent := range s.layout.FieldsIn(text) {
 		f := s.layout.Fields[i]
-		if isPresent || f.MayBeOmitted || isTool(f) {
+		if isPresent || f.MayBeOmitted || isUntouched(f) {
 			continue
 		}
 		values, err := initial()

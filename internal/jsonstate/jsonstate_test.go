@@ -93,13 +93,16 @@ func TestRefusalNamesTheField(t *testing.T) {
 			a, b sync.Mutex
 			N    int
 		}{},
-		"no field with data":                             &struct{ in, out chan int }{},
-		"field Hits.v is private to package sync/atomic": &counted{},
-		"only one direction":                             new(writeOnly),
-		"those of an embedded field":                     &stamped{},
-		"would clear the field mu":                       &lockedOwnJSON{},
-		"pass a pointer":                                 Base{},
-		"it is nil; pass an empty mach":                  (*Base)(nil),
+		"field M is set at the start": &struct {
+			M map[int]int `json:",omitzero"`
+		}{map[int]int{}},
+		"no field with data":                        &struct{ in, out chan int }{},
+		"field Hits has a type with private fields": &counted{},
+		"only one direction":                        new(writeOnly),
+		"those of an embedded field":                &stamped{},
+		"would clear the field mu":                  &lockedOwnJSON{},
+		"pass a pointer":                            Base{},
+		"it is nil; pass an empty mach":             (*Base)(nil),
 	} {
 		if _, err := jsonstate.Of(machine); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
@@ -118,12 +121,12 @@ func TestValueThatJSONCannotCarryFailsTheSnapshot(t *testing.T) {
 		Name        string
 	}
 	for want, change := range map[string]func(*machine){
-		"refer to the same memory":    func(m *machine) { m.Ring = &node{}; m.Ring.Next = m.Ring },
-		"Same and Stock refer to the": func(m *machine) { m.Same = m.Stock },
-		"Line and Lines refer to the": func(m *machine) { m.Line = &m.Lines[1] },
-		"List points to nil":          func(m *machine) { m.List = new([]int) },
-		"NaN":                         func(m *machine) { m.Rate = math.NaN() },
-		"not UTF-8":                   func(m *machine) { m.Name = "\xff" },
+		"refer to the same memory":              func(m *machine) { m.Ring = &node{}; m.Ring.Next = m.Ring },
+		"Same and Stock refer to the":           func(m *machine) { m.Same = m.Stock },
+		"Line and Lines refer to the":           func(m *machine) { m.Line = &m.Lines[1] },
+		"List points to nil":                    func(m *machine) { m.List = new([]int) },
+		`"/Rate": json: unsupported value: NaN`: func(m *machine) { m.Rate = math.NaN() },
+		`"/Name"`:                               func(m *machine) { m.Name = "\xff" },
 		"nested too deeply": func(m *machine) {
 			for range 100_000 {
 				m.Ring = &node{m.Ring}

@@ -34,10 +34,10 @@ func TestRandomStates(t *testing.T) {
 func (g *generator) check(t *testing.T, typ reflect.Type) (outcome string) {
 	original, restored := g.machine(typ), g.machine(typ)
 	from, err := jsonstate.Of(original.Interface())
-	if err != nil {
+	to, otherErr := jsonstate.Of(restored.Interface())
+	if err != nil || otherErr != nil {
 		return "refused"
 	}
-	to, _ := jsonstate.Of(restored.Interface())
 	text, err := from.Snapshot()
 	if err != nil {
 		return "failed"

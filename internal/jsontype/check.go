@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"strings"
 )
 
 // Check returns an error if package json would lose or alter a part of any value of a type. The
@@ -86,8 +87,9 @@ func (c checker) fields(at place, path string, isExempt func(Field) bool) error 
 		}
 		path := path + "." + f.Path
 		if !f.IsExported() && c.home != "" && f.PkgPath != c.home {
-			return refusal(path, fmt.Errorf("is private to package %s; use a type with exported fields",
-				f.PkgPath))
+			holder := strings.TrimSuffix(path, "."+f.Name)
+			return refusal(holder, fmt.Errorf("has a type with private fields of package %s; use one "+
+				"with exported fields", f.PkgPath))
 		}
 		if err := f.loss(); err != nil {
 			return refusal(path, err)
@@ -101,14 +103,14 @@ func (c checker) fields(at place, path string, isExempt func(Field) bool) error 
 
 // loss returns what happens to a field, whatever its value holds.
 func (f Field) loss() error {
-	_, hasIsZero := reflect.PointerTo(pointee(f.Type)).MethodByName("IsZero")
+	_, hasIsZero := reflect.PointerTo(Pointee(f.Type)).MethodByName("IsZero")
 	switch {
 	case f.IsBehindPointer:
 		return errors.New("belongs to an embedded pointer; embed the struct itself")
 	case IsTool(f.Type):
 		return errors.New("is a mutex, a logger, a channel or a function, which JSON cannot hold; " +
-			"only the outermost struct may have one, unexported")
-	case IsTagged(f.StructField):
+			"it must be unexported, and in the machine's own struct")
+	case IsIgnored(f.StructField):
 		return errors.New(`has the tag json:"-", and would be missing or stale after a restore; ` +
 			"export it and remove the tag")
 	case !f.IsExported():
@@ -117,7 +119,8 @@ func (f Field) loss() error {
 		return errors.New("has the JSON name of another field, or a tag of its struct is invalid; " +
 			"correct the tags")
 	case hasOption(f.StructField, "embed"):
-		return errors.New("has the option embed, but is no plain struct; remove the option")
+		return errors.New("has the option embed, which is safe only for a struct without JSON " +
+			"methods; remove the option")
 	case hasOption(f.StructField, "omitempty") && f.Type.Kind() == reflect.Map:
 		return errors.New("has the option omitempty, so an empty map would come back nil; " +
 			"remove the option")

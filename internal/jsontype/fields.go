@@ -35,16 +35,16 @@ type Field struct {
 	MayBeOmitted    bool // by omitempty or omitzero
 	IsBehindPointer bool // it belongs to an embedded pointer
 
-	standIn []int // nil if package json ignores the field
+	mark []int // the index of its mark in the stand-in; nil if package json ignores the field
 }
 
-// IsTagged reports whether a field has the tag json:"-".
-func IsTagged(f reflect.StructField) bool { return f.Tag.Get("json") == "-" }
+// IsIgnored reports whether a field has the tag json:"-".
+func IsIgnored(f reflect.StructField) bool { return f.Tag.Get("json") == "-" }
 
 // IsTool reports whether a type holds no state: it is a mutex, a logger of the standard library, a
 // channel or a function.
 func IsTool(t reflect.Type) bool {
-	switch pointee(t) {
+	switch Pointee(t) {
 	case reflect.TypeFor[slog.Logger](), reflect.TypeFor[log.Logger]():
 		return true
 	}
@@ -53,16 +53,17 @@ func IsTool(t reflect.Type) bool {
 
 // IsMutex reports whether a type is a mutex of package sync, or a pointer to one.
 func IsMutex(t reflect.Type) bool {
-	t = pointee(t)
+	t = Pointee(t)
 	return t == reflect.TypeFor[sync.Mutex]() || t == reflect.TypeFor[sync.RWMutex]()
 }
 
-// HoldsNothing reports whether a field is blank, or unexported and without a size.
-func HoldsNothing(f reflect.StructField) bool {
+// holdsNothing reports whether a field is blank, or unexported and without a size.
+func holdsNothing(f reflect.StructField) bool {
 	return f.Name == "_" || !f.IsExported() && f.Type.Size() == 0
 }
 
-func pointee(t reflect.Type) reflect.Type {
+// Pointee returns the type to which a pointer refers, and any other type itself.
+func Pointee(t reflect.Type) reflect.Type {
 	if t.Kind() == reflect.Pointer {
 		return t.Elem()
 	}
@@ -86,8 +87,8 @@ func describe(t reflect.Type) *Struct {
 	sample := reflect.New(s.standIn)
 	empty, _ := json.Marshal(sample.Interface()) // after an error, no field counts as stored
 	for _, f := range s.Fields {
-		if f.standIn != nil {
-			sample.Elem().FieldByIndex(f.standIn).SetBool(true)
+		if f.mark != nil {
+			sample.Elem().FieldByIndex(f.mark).SetBool(true)
 		}
 	}
 	full, _ := json.Marshal(sample.Interface())
@@ -106,7 +107,7 @@ func (s *Struct) FieldsIn(text []byte) []bool {
 	_ = json.Unmarshal(text, marks.Interface()) // a text that is no such object has no fields
 	has := make([]bool, len(s.Fields))
 	for i, f := range s.Fields {
-		has[i] = f.standIn != nil && marks.Elem().FieldByIndex(f.standIn).Bool()
+		has[i] = f.mark != nil && marks.Elem().FieldByIndex(f.mark).Bool()
 	}
 	return has
 }
@@ -126,19 +127,19 @@ func (s *Struct) addFields(t reflect.Type, parent Field, outer []reflect.Type) r
 	outer = append(outer, t)
 	var standIns []reflect.StructField
 	for own := range t.Fields() {
-		if HoldsNothing(own) {
+		if holdsNothing(own) {
 			continue
 		}
 		f := parent.child(own)
-		isOpened := isGroup(own) && !slices.Contains(outer, pointee(own.Type))
-		if IsTagged(own) || !own.IsExported() && !isOpened {
+		isOpened := isGroup(own) && !slices.Contains(outer, Pointee(own.Type))
+		if IsIgnored(own) || !own.IsExported() && !isOpened {
 			s.Fields = append(s.Fields, f)
 			continue
 		}
-		f.standIn = append(slices.Clone(parent.standIn), len(standIns))
+		f.mark = append(slices.Clone(parent.mark), len(standIns))
 		standIn := reflect.StructField{Name: own.Name, Tag: own.Tag, Type: reflect.TypeFor[mark]()}
 		if isOpened {
-			standIn.Type = s.addFields(pointee(own.Type), f, outer)
+			standIn.Type = s.addFields(Pointee(own.Type), f, outer)
 			standIn.Anonymous = own.Anonymous
 		} else {
 			s.Fields = append(s.Fields, f)
@@ -165,7 +166,7 @@ func isGroup(f reflect.StructField) bool {
 	case IsTool(f.Type):
 		return false
 	case f.Anonymous:
-		return pointee(f.Type).Kind() == reflect.Struct
+		return Pointee(f.Type).Kind() == reflect.Struct
 	case !f.IsExported(), f.Type.Kind() != reflect.Struct, f.Type.Size() == 0:
 		return false
 	}

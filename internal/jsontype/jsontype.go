@@ -78,7 +78,7 @@ func LegacyMethodsOf(t reflect.Type) Methods {
 func IsInlined(parent reflect.Type, f reflect.StructField) bool {
 	name, _, _ := strings.Cut(f.Tag.Get("json"), ",")
 	isEmbedded := name == "" && (f.Anonymous || hasOption(f, "embed"))
-	return isEmbedded && pointee(f.Type).Kind() == reflect.Struct && !MethodsOf(parent).Any()
+	return isEmbedded && Pointee(f.Type).Kind() == reflect.Struct && !MethodsOf(parent).Any()
 }
 
 // cached returns the value of a key, and computes it if the cache lacks it.

@@ -66,7 +66,7 @@ func (r *replica[C, R]) renew() {
 	r.calling = "New"
 	r.machine = r.New()
 	var err error
-	if r.state, err = capture.MethodsOf(r.machine); err != nil {
+	if r.state, err = capture.SnapshotterOf(r.machine); err != nil {
 		panic(r.finding("a node would refuse the machine", "", wrapped(err)...))
 	}
 }

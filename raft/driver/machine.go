@@ -20,8 +20,9 @@ import (
 // library holds that mutex while it reads or replaces the state.
 //
 // A snapshot of such a machine fails if JSON cannot carry a value: NaN, a string that is not UTF-8,
-// a pointer to nil, or memory that two pointers, maps or slices share. An empty slice with the
-// option omitempty comes back nil.
+// a pointer whose target is nil, or data that two pointers, maps or slices share. Some values come
+// back in an equivalent form: a time.Time with a fixed offset in place of its location, a
+// json.RawMessage as compact JSON, and an empty slice with the option omitempty as nil.
 //
 // A restore replaces all stored fields, so pointers to the machine stay valid. It fails if the
 // snapshot has data for which the type has no field. A field that the snapshot lacks gets the value

@@ -153,11 +153,11 @@ func (s *site) failSnapshots() {
 	}
 	cause := "unsupported value"
 	if s.program == s.programOf(snapshotEmpty) {
-		cause = "the snapshot is empty"
+		cause = "it is nil"
 	}
 	s.add(snapshotEntries)
 	s.awaitReport(cause, "takes no snapshot", "No data is lost",
-		"Fix its Snapshot, and restart the members with that version, one at a time")
+		"fix the service and restart the members one at a time")
 
 	const file = "failed.backup"
 	out, err := s.command("backup", s.pick(s.members).Address, file)

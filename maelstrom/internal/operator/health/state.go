@@ -171,8 +171,8 @@ func describeSnapshots(members []Node) []string {
 		return nil
 	}
 	return []string{"The service takes no snapshot at " + printable.List(names) + ", so the log " +
-		"grows and backup fails. No data is lost. Fix its Snapshot, and restart the members with " +
-		"that version, one at a time."}
+		"grows and backup fails. No data is lost. Remove the value that it cannot store, or fix " +
+		"the service and restart the members one at a time."}
 }
 
 // describeLimit warns of a state that is near its limit or at it.
