@@ -320,21 +320,19 @@ func TestUserCodeMayCallTheDriver(t *testing.T) {
 }
 
 // recorder is a state machine that remembers its commands, and the queries of Known.
-type recorder struct{ applied, asked []string }
+type recorder struct{ Applied, Asked []string }
 
 func (r *recorder) Apply(_ raft.Index, command []byte) string {
-	r.applied = append(r.applied, string(command))
+	r.Applied = append(r.Applied, string(command))
 	return ""
 }
 
 func (r *recorder) Known(command []byte) (string, bool) {
-	r.asked = append(r.asked, string(command))
+	r.Asked = append(r.Asked, string(command))
 	return "", false
 }
 
 func (r *recorder) Query(query []byte) string { return string(query) }
-func (r *recorder) Snapshot() []byte          { return []byte{0} }
-func (r *recorder) Restore([]byte) error      { return nil }
 
 func TestRequestIsReadOnlyDuringTheCall(t *testing.T) {
 	identity := func(b []byte) ([]byte, error) { return b, nil }
@@ -361,7 +359,7 @@ func TestRequestIsReadOnlyDuringTheCall(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 			defer cancel()
 			d.Run(ctx)
-			seen := append(append(machine.asked, machine.applied...), answer)
+			seen := append(append(machine.Asked, machine.Applied...), answer)
 			if !slices.Equal(seen, []string{"old", "old", "old"}) || changed != nil {
 				t.Errorf("Known, Apply and Query saw %q; the change ended with %v", seen, changed)
 			}

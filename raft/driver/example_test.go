@@ -4,32 +4,22 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
-	"strconv"
 
 	"maelraft/raft"
 	"maelraft/raft/driver"
 )
 
 // account is a state machine: a bank account that is never overdrawn. Commands are amounts, results
-// are balances.
-type account struct{ balance int }
+// are balances. The library stores its exported fields.
+type account struct{ Balance int }
 
 func (a *account) Apply(_ raft.Index, amount int) int {
-	if a.balance+amount >= 0 {
-		a.balance += amount
+	if a.Balance+amount >= 0 {
+		a.Balance += amount
 	}
-	return a.balance
+	return a.Balance
 }
-func (a *account) Query(int) int    { return a.balance }
-func (a *account) Snapshot() []byte { return strconv.AppendInt(nil, int64(a.balance), 10) }
-
-func (a *account) Restore(state []byte) error {
-	balance, err := strconv.Atoi(string(state))
-	if err == nil {
-		a.balance = balance
-	}
-	return err
-}
+func (a *account) Query(int) int { return a.Balance }
 
 // A custom state machine on a cluster of one node, in memory.
 func Example() {

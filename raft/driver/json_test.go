@@ -343,8 +343,6 @@ type echo[C any] struct{}
 
 func (echo[C]) Apply(_ raft.Index, command C) C { return command }
 func (echo[C]) Query(query C) C                 { return query }
-func (echo[C]) Snapshot() []byte                { return []byte{0} }
-func (echo[C]) Restore([]byte) error            { return nil }
 
 func TestApplyAndQuerySeeTheSameValue(t *testing.T) {
 	type command struct {

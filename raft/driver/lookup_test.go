@@ -111,8 +111,8 @@ func TestKnownCannotChangeTheCommand(t *testing.T) {
 		machine := &scribbler{}
 		o := driver.Options[[]byte, string]{Settings: alone, Codec: driver.JSON[[]byte]()}
 		_, err := startMachine(t, machine, o).Apply(t.Context(), []byte("sent"))
-		if err != nil || !slices.Equal(machine.applied, []string{"sent"}) {
-			t.Errorf("applied %q, %v", machine.applied, err)
+		if err != nil || !slices.Equal(machine.Applied, []string{"sent"}) {
+			t.Errorf("applied %q, %v", machine.Applied, err)
 		}
 	})
 }

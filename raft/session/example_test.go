@@ -2,25 +2,15 @@ package session_test
 
 import (
 	"fmt"
-	"strconv"
 
 	"maelraft/raft/session"
 )
 
 // counter is a state machine whose commands are not idempotent.
-type counter struct{ sum int }
+type counter struct{ Sum int }
 
-func (c *counter) Apply(n int) int { c.sum += n; return c.sum }
-func (c *counter) Query(int) int   { return c.sum }
-
-func (c *counter) Snapshot() []byte { return strconv.AppendInt(nil, int64(c.sum), 10) }
-func (c *counter) Restore(state []byte) error {
-	sum, err := strconv.Atoi(string(state))
-	if err == nil {
-		c.sum = sum
-	}
-	return err
-}
+func (c *counter) Apply(n int) int { c.Sum += n; return c.Sum }
+func (c *counter) Query(int) int   { return c.Sum }
 
 // A request that is sent again is executed once and gets the same answer every time.
 func Example() {

@@ -13,12 +13,10 @@ type sized string
 func (s sized) Size() int { return len(s) }
 
 // echo is a stateless machine that returns each command as its result.
-type echo struct{}
+type echo struct{ nothing }
 
 func (echo) Apply(c string) sized { return sized(c) }
 func (echo) Query(c string) sized { return sized(c) }
-func (echo) Snapshot() []byte     { return []byte{} }
-func (echo) Restore([]byte) error { return nil }
 
 func TestResultBytesForgetsOldestResults(t *testing.T) {
 	newEcho := func(limit int) *Machine[string, sized] {

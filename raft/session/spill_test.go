@@ -20,6 +20,8 @@ const largeBytes = 32 << 20
 // large streams a state that is not in memory.
 type large struct{ counter }
 
+func (*large) Snapshot() []byte              { panic("not streamed") }
+func (*large) Restore([]byte) error          { panic("not streamed") }
 func (*large) RestoreStream(io.Reader) error { return nil }
 
 func (*large) CaptureStream() func(io.Writer) error {

@@ -71,8 +71,6 @@ type length struct{}
 
 func (length) Apply(_ raft.Index, c string) int { return len(c) }
 func (length) Query(string) int                 { return 0 }
-func (length) Snapshot() []byte                 { return []byte{0} }
-func (length) Restore([]byte) error             { return nil }
 
 // BenchmarkCommits runs closed-loop writers against clusters with their logs on disk. A sync takes
 // 5 ms, or its real time. A node commits at most one batch per sync. The metric of-limit is the

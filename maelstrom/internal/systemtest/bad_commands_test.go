@@ -115,7 +115,7 @@ func wantOnlyGood(t *testing.T, s node.Service, entries []raft.Entry, skip ...ra
 	if err == nil {
 		err = write(&state)
 	}
-	if err != nil || !strings.HasSuffix(state.String(), `["good"]`) {
+	if err != nil || !strings.HasSuffix(state.String(), `{"Items":["good"]}`) {
 		t.Errorf("got %q, %v", state.String(), err)
 	}
 }

@@ -22,7 +22,7 @@ func exitCodeOfCompare(t *testing.T, firstItems ...string) int {
 	for i, id := range ids {
 		queue := queueService()
 		queue.New = func() service.Machine[queueCommand, queueResult] {
-			return &userQueue{items: []json.RawMessage{[]byte(firstItems[i])}}
+			return &userQueue{Items: []json.RawMessage{[]byte(firstItems[i])}}
 		}
 		s.run = serverOf(queue)
 		s.start(id)

@@ -15,7 +15,7 @@ import (
 
 // userQueue is a state machine as a user would write it. Its results alias its state, and a pop
 // changes that memory in place.
-type userQueue struct{ items []json.RawMessage }
+type userQueue struct{ Items []json.RawMessage }
 
 type queueCommand struct {
 	Type string
@@ -28,27 +28,20 @@ type queueResult struct {
 
 func (q *userQueue) Apply(c queueCommand) queueResult {
 	if c.Type == "push" {
-		q.items = append(q.items, c.Item)
-	} else if len(q.items) > 0 {
-		q.items = slices.Delete(q.items, 0, 1)
+		q.Items = append(q.Items, c.Item)
+	} else if len(q.Items) > 0 {
+		q.Items = slices.Delete(q.Items, 0, 1)
 	}
-	return queueResult{q.items}
+	return queueResult{q.Items}
 }
 
-func (q *userQueue) Query(queueCommand) queueResult { return queueResult{q.items} }
-
-func (q *userQueue) Snapshot() []byte {
-	state, _ := json.Marshal(q.items)
-	return state
-}
-
-func (q *userQueue) Restore(state []byte) error { return json.Unmarshal(state, &q.items) }
+func (q *userQueue) Query(queueCommand) queueResult { return queueResult{q.Items} }
 
 func queueService() service.Service[queueCommand, queueResult] {
 	return service.Service[queueCommand, queueResult]{
 		Name: "queue",
 		New: func() service.Machine[queueCommand, queueResult] {
-			return &userQueue{items: []json.RawMessage{}}
+			return &userQueue{Items: []json.RawMessage{}}
 		},
 		Ops: map[string]service.Kind{
 			"push": service.Write, "pop": service.Write, "list": service.Read,

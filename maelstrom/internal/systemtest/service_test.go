@@ -111,7 +111,7 @@ func TestServiceFailuresAffectOneRequest(t *testing.T) {
 }
 
 // inverse is a state machine whose result for 0, infinity, cannot be marshaled.
-type inverse struct{ userQueue }
+type inverse struct{}
 
 type operand struct {
 	Value float64 `json:"value"`
