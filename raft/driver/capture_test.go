@@ -79,9 +79,9 @@ func wantCaptureError(t *testing.T, what string, err error) {
 func TestFailedSnapshotKeepsTheLog(t *testing.T) {
 	withEachCaptureFault(t, func(t *testing.T, fault string, streams bool) {
 		var log strings.Builder
-		machine := &flaky{}
+		machine, storage := &flaky{}, &spooler{}
 		d := startMachine(t, machine, options{
-			Settings: snapshotting(streams), Storage: &spooler{},
+			Settings: snapshotting(streams), Storage: storage,
 			Log: slog.New(slog.NewTextHandler(&log, nil)),
 		})
 		machine.fault.Store(fault)
@@ -91,6 +91,9 @@ func TestFailedSnapshotKeepsTheLog(t *testing.T) {
 		wantCaptureError(t, "SnapshotErr", d.SnapshotErr())
 		if s := d.Status(); s.Snapshot > 0 || s.Base > 0 || d.Trouble().Kind != "" {
 			t.Errorf("status %+v, Trouble %v", s, d.Trouble())
+		}
+		if open := storage.open.Load(); open > 0 {
+			t.Errorf("%d spools are open", open)
 		}
 
 		machine.fault.Store("")
@@ -104,7 +107,22 @@ func TestFailedSnapshotKeepsTheLog(t *testing.T) {
 		if strings.Count(text, "level=WARN") != 2 || hasStack != strings.Contains(fault, "panic") {
 			t.Errorf("want one warning each for the start and the end, got:\n%s", text)
 		}
+		if !strings.Contains(text, errInfinite.Error()) {
+			t.Errorf("the log lacks the cause:\n%s", text)
+		}
 	})
+}
+
+// No time passes here, so only the growth of the log causes the second attempt.
+func TestFailedCaptureIsTriedAgain(t *testing.T) {
+	machine := &flaky{}
+	machine.fault.Store("error")
+	f := newStepped(t, following(1, true), &spooler{}, machine)
+	f.commit(1)
+	f.wantSnapshotAt(0)
+	machine.fault.Store("")
+	f.commit(1)
+	f.wantSnapshotAt(2)
 }
 
 // A Replica's user passes the result of write to the node, and cannot know that it has failed.

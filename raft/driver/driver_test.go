@@ -38,6 +38,17 @@ func (c *counter) Restore(state []byte) (err error) {
 	return err
 }
 
+// hooked is a counter that calls a function at the start of each method.
+type hooked struct {
+	counter
+	at func(method string)
+}
+
+func (h *hooked) Apply(i raft.Index, n int) int { h.at("Apply"); return h.counter.Apply(i, n) }
+func (h *hooked) Query(n int) int               { h.at("Query"); return h.counter.Query(n) }
+func (h *hooked) Snapshot() []byte              { h.at("Snapshot"); return h.counter.Snapshot() }
+func (h *hooked) Restore(state []byte) error    { h.at("Restore"); return h.counter.Restore(state) }
+
 // disk records its calls, and fails on demand.
 type disk struct {
 	driver.MemoryStorage
@@ -68,17 +79,6 @@ func (d *disk) Sync() error {
 	time.Sleep(d.delay)
 	d.calls = append(d.calls, "sync")
 	return nil
-}
-
-// tracingCounter is a counter that records its calls among those of a disk.
-type tracingCounter struct {
-	counter
-	disk *disk
-}
-
-func (n *tracingCounter) Apply(i raft.Index, by int) int {
-	n.disk.calls = append(n.disk.calls, "apply")
-	return n.counter.Apply(i, by)
 }
 
 // stager is a disk that implements driver.Stager.
@@ -130,17 +130,13 @@ func TestOrder(t *testing.T) {
 // A follower syncs entries before it acknowledges them, and applies them if they are committed.
 func TestPersistBeforeSending(t *testing.T) {
 	d := &disk{}
-	r := newReplica(t, d, "a", "b")
-	r.Machine = &tracingCounter{disk: d}
-	r.Send = func([]raft.Message) { d.calls = append(d.calls, "send") }
-	entry := raft.Entry{Index: 1, Term: 1, Request: core.RequestID{Node: "b", Seq: 1}, Command: []byte("7")}
-	m := core.Message{From: "b", To: "a", Term: 1, Body: core.AppendRequest{Entries: []raft.Entry{entry}, Commit: 1}}
-	if err := r.Node.Step(0, raft.Message{Message: m}); err != nil {
-		t.Fatal(err)
-	}
-	err := r.Drain(second)
-	if sum := r.Machine.Query(0); err != nil || sum != 7 || !slices.Equal(d.calls, []string{"write", "sync", "send", "apply"}) {
-		t.Errorf("did %v, sum %d, %v", d.calls, sum, err)
+	record := func(call string) { d.calls = append(d.calls, call) }
+	machine := &hooked{at: record}
+	f := newStepped(t, following(0, false), d, machine)
+	f.Send = func([]raft.Message) { record("send") }
+	f.commit(7)
+	if machine.sum != 7 || !slices.Equal(d.calls, []string{"write", "sync", "send", "Apply"}) {
+		t.Errorf("did %v, sum %d", d.calls, machine.sum)
 	}
 }
 

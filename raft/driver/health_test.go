@@ -367,23 +367,6 @@ func TestSnapshotFailureEndsWhenTheSnapshotIsNotNeeded(t *testing.T) {
 	})
 }
 
-func TestFailedCaptureIsNotBlamedOnTheStorage(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		machine := &busyStreamer{}
-		machine.busy.Store(true)
-		d := startMachine(t, machine, options{Settings: snapshotting(true), Storage: &spooler{}})
-		applyAll(t, d, 1)
-		if got := d.Trouble(); got.Kind != "" {
-			t.Error(got)
-		}
-		machine.busy.Store(false)
-		time.Sleep(9 * time.Second)
-		if s := d.Status(); s.Snapshot != s.Applied {
-			t.Errorf("the snapshot is at index %d of %d", s.Snapshot, s.Applied)
-		}
-	})
-}
-
 func warningsTo(w io.Writer) *slog.Logger {
 	return slog.New(slog.NewTextHandler(w, &slog.HandlerOptions{Level: slog.LevelWarn}))
 }

@@ -6,32 +6,18 @@ import (
 	"strings"
 	"testing"
 	"time"
-
-	"maelraft/raft"
 )
-
-// sleeper is a counter in which one method takes a minute.
-type sleeper struct {
-	counter
-	in string
-}
-
-func (s *sleeper) at(method string) {
-	if method == s.in {
-		time.Sleep(time.Minute)
-	}
-}
-
-func (s *sleeper) Apply(raft.Index, int) int { s.at("Apply"); return 0 }
-func (s *sleeper) Query(int) int             { s.at("Query"); return 0 }
-func (s *sleeper) Snapshot() []byte          { s.at("Snapshot"); return []byte("0") }
 
 func TestHungMachineIsNamed(t *testing.T) {
 	calls := []string{"Apply of entry 2", "Query after entry 2", "Snapshot after entry 2"}
 	inBubbles(t, calls, func(t *testing.T, call string) {
 		var log strings.Builder
 		o := options{Settings: patient(), Log: slog.New(slog.NewTextHandler(&log, nil))}
-		d := startMachine(t, &sleeper{in: strings.Fields(call)[0]}, o)
+		d := startMachine(t, &hooked{at: func(method string) {
+			if method == strings.Fields(call)[0] {
+				time.Sleep(time.Minute)
+			}
+		}}, o)
 		go func() {
 			_, _ = d.Apply(t.Context(), 1)
 			_, _, _ = d.Backup(0, time.Hour)

@@ -1,7 +1,6 @@
 package driver_test
 
 import (
-	"errors"
 	"io"
 	"log/slog"
 	"strings"
@@ -88,45 +87,6 @@ func TestStopInterruptsARestore(t *testing.T) {
 				Size: streamedBytes, Data: make([]byte, streamedBytes),
 			}))
 		})
-	})
-}
-
-// busyStreamer fails to write its state while it is busy.
-type busyStreamer struct {
-	streamingCounter
-	busy atomic.Bool `json:"-"`
-}
-
-func (b *busyStreamer) CaptureStream() func(io.Writer) error {
-	if !b.busy.Load() {
-		return b.streamingCounter.CaptureStream()
-	}
-	return func(w io.Writer) error {
-		_, err := io.WriteString(w, "a part")
-		return errors.Join(err, errors.New("the database is busy"))
-	}
-}
-
-func TestFailedCaptureIsTriedAgain(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		var log strings.Builder
-		machine, storage := &busyStreamer{}, &spooler{}
-		machine.busy.Store(true)
-		d := startMachine(t, machine, options{
-			Settings: snapshotting(true), Storage: storage,
-			Log: slog.New(slog.NewTextHandler(&log, nil)),
-		})
-		applyAll(t, d, 1, 1)
-		if s := d.Status(); s.Snapshot > 0 || storage.open.Load() > 0 {
-			t.Errorf("a snapshot at index %d, and %d open spools", s.Snapshot, storage.open.Load())
-		}
-		machine.busy.Store(false)
-		applyAll(t, d, 1)
-		snapshot := d.Status().Snapshot
-		d.Stop()
-		if snapshot == 0 || !strings.Contains(log.String(), "the database is busy") {
-			t.Errorf("the snapshot is at index %d; logged:\n%s", snapshot, &log)
-		}
 	})
 }
 

@@ -32,18 +32,7 @@ func (o *orders) Apply(_ raft.Index, item int) int {
 
 func (o *orders) Query(id int) int { return o.Items[id] }
 
-// hiddenCounter counts its orders in an unexported field.
-type hiddenCounter struct {
-	orders
-	count int
-}
-
-func (h *hiddenCounter) Apply(index raft.Index, item int) int {
-	h.count++
-	return h.orders.Apply(index, item)
-}
-
-// marshaled is a hiddenCounter that marshals itself.
+// marshaled counts its orders in an unexported field, and marshals itself.
 type marshaled struct {
 	orders
 	count int
@@ -56,6 +45,9 @@ func (m *marshaled) Apply(index raft.Index, item int) int {
 
 func (m *marshaled) Snapshot() []byte           { b, _ := json.Marshal(m); return b }
 func (m *marshaled) Restore(state []byte) error { return json.Unmarshal(state, m) }
+
+// hiddenCounter has the fields of a marshaled, without its Snapshot and Restore.
+type hiddenCounter marshaled
 
 // stub has methods that do nothing.
 type stub struct{ orders }

@@ -262,12 +262,13 @@ func TestRequestsExpireInAnyOrder(t *testing.T) {
 // No time passes here, so no timer wakes the loop.
 func TestNodeResumesAsSoonAsItsMachineDoes(t *testing.T) {
 	startBlocked := func(t *testing.T, s driver.Storage, first any) *driver.Driver[int, int] {
-		machine, settings := &gated{gate: make(chan struct{})}, following(0, false)
+		gate, settings := make(chan struct{}), following(0, false)
 		settings.MaxRequestBytes = smallQueue.MaxRequestBytes
+		machine := &hooked{at: func(string) { <-gate }}
 		d := startMachine(t, machine, options{Settings: settings, Storage: s})
 		d.Receive(fromPeer(first))
 		synctest.Wait()
-		close(machine.gate)
+		close(gate)
 		synctest.Wait()
 		return d
 	}
@@ -286,15 +287,6 @@ func TestNodeResumesAsSoonAsItsMachineDoes(t *testing.T) {
 		}
 	})
 }
-
-// gated is a state machine that waits until its gate is closed.
-type gated struct {
-	counter
-	gate chan struct{}
-}
-
-func (g *gated) Apply(raft.Index, int) int { <-g.gate; return 0 }
-func (g *gated) Restore(b []byte) error    { <-g.gate; return g.counter.Restore(b) }
 
 func TestCommandIsForwardedOnceAndWithoutTheMachine(t *testing.T) {
 	f := newStepped(t, following(0, false), &disk{}, &counter{})

@@ -222,36 +222,31 @@ func TestMeasurementThatMeetsABackupIsRepeated(t *testing.T) {
 	})
 }
 
-// unfinished is a heap whose user has turned snapshots off.
-type unfinished struct {
-	*heap
-	t *testing.T
-}
-
-func (u unfinished) Snapshot() []byte { u.t.Error("Snapshot was called"); return nil }
-
 func TestSnapshotsThatAreOffAreNotTaken(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d, o := startHeap(t, &heap{}, largeHeap, false)
 		d.Stop()
 		o.Settings.SnapshotEntries, o.Settings.SnapshotBytes = 1<<30, 1<<30
-		applyAll(t, startMachine(t, unfinished{&heap{}, t}, o), -largeHeap)
+		h := &heap{}
+		applyAll(t, startMachine(t, blockingHeap{h, h}, o), -largeHeap)
 		time.Sleep(time.Minute)
+		if n := h.captures.Load(); n > 0 {
+			t.Errorf("%d captures", n)
+		}
 	})
 }
 
-type unfinishedAndSized struct{ unfinished }
-
-func (u unfinishedAndSized) Charged() int64 { u.t.Error("Charged was called"); return 0 }
-
-// The caller may hold a mutex that those methods need.
+// The caller may hold a mutex that Snapshot or Charged needs.
 func TestStartCallsNoSnapshot(t *testing.T) {
-	machine := unfinishedAndSized{unfinished{&heap{}, t}}
+	machine := &spy{}
 	d, err := driver.New(options{Settings: alone, Machine: machine, Log: quiet})
 	if err != nil {
 		t.Fatal(err)
 	}
 	d.Stop()
+	if len(machine.calls) > 0 {
+		t.Errorf("the node has called %v", machine.calls)
+	}
 }
 
 const smallHeap = 10_000
