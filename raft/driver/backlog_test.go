@@ -2,52 +2,25 @@ package driver_test
 
 import (
 	"context"
-	"errors"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"maelraft/raft"
 	"maelraft/raft/core"
-	"maelraft/raft/driver"
 )
 
 // One batch commits the entry for which a read waits, and offers a later snapshot.
 func TestReadInTheBatchOfAnOffer(t *testing.T) {
-	members := []raft.NodeID{"a", "b", "c"}
-	settings := raft.Settings{ID: "a", Members: members, Start: raft.FirstStart, SnapshotEntries: 2}
-	r, err := driver.NewReplica(settings, &disk{}, &counter{}, driver.Codec[int]{}, 0)
-	if err != nil {
-		t.Fatal(err)
-	}
-	var round uint64
-	r.Send = func(messages []raft.Message) {
-		for _, m := range messages {
-			if request, ok := m.Body.(raft.ReadRequest); ok {
-				round = request.Round
-			}
-		}
-	}
-	batch := func(bodies ...any) {
-		for _, body := range bodies {
-			err = errors.Join(err, r.Node.Step(0, fromPeer(body)))
-		}
-		if err := errors.Join(err, r.Drain(func() time.Duration { return 0 })); err != nil {
-			t.Fatal(err)
-		}
-	}
-	entry := func(i raft.Index) raft.Entry {
-		id := core.RequestID{Node: "b", Seq: uint64(i)}
-		return raft.Entry{Index: i, Term: 1, Request: id, Command: []byte("1")}
-	}
-	batch(core.AppendRequest{Entries: []raft.Entry{entry(1), entry(2)}}, raft.ReadReply{Commit: 1})
+	f := newStepped(t, following(2, false), &disk{}, &counter{})
+	f.receive(core.AppendRequest{Entries: committing(0, 1, 1).Entries}, raft.ReadReply{Commit: 1})
 	var read int
-	r.Read(0, 0, time.Minute, func(sum int, _ error) { read = sum })
-	batch()
-	batch(raft.ReadReply{Round: round, Index: 2, Commit: 2}, raft.InstallSnapshot{
-		Index: 5, Term: 1, Config: raft.Configuration{Voters: members}, Size: 1, Data: []byte("5"),
-	})
-	if sum := r.Machine.Query(0); read < 2 || sum != 5 {
+	f.Read(0, 0, time.Minute, func(sum int, _ error) { read = sum })
+	f.receive()
+	requests := bodiesOf[raft.ReadRequest](f.sent)
+	round := requests[len(requests)-1].Round
+	f.receive(raft.ReadReply{Round: round, Index: 2, Commit: 2}, snapshotAt(5, "5"))
+	if sum := f.Machine.Query(0); read < 2 || sum != 5 {
 		t.Errorf("read %d, want at least 2; the state is %d, want 5", read, sum)
 	}
 }

@@ -129,25 +129,20 @@ func TestFailedCaptureIsTriedAgain(t *testing.T) {
 func TestReplicaStoresNoFailedSnapshot(t *testing.T) {
 	withEachCaptureFault(t, func(t *testing.T, fault string, streams bool) {
 		for _, hasCapture := range []bool{false, true} {
-			machine, now := &flaky{}, time.Second
-			settings := snapshotting(streams)
-			r, err := driver.NewReplica(settings, &spooler{}, machine, driver.Codec[int]{}, 0)
-			if err != nil {
-				t.Fatal(err)
-			}
-			r.Send = func([]raft.Message) {}
+			machine := &flaky{}
+			r := newStepped(t, snapshotting(streams), &spooler{}, machine)
 			if hasCapture {
 				r.Capture = func(at raft.Snapshot, write func() []byte) {
 					at.State = write()
-					r.Node.Captured(now, at)
+					r.Node.Captured(r.now, at)
 				}
 			}
 			for _, fault := range []string{fault, fault, ""} {
 				machine.fault.Store(fault)
-				now += time.Minute
-				r.Node.Tick(now)
-				r.Propose(now, 1, now+time.Minute, nil)
-				err := r.Drain(func() time.Duration { return now })
+				r.now += time.Minute
+				r.Node.Tick(r.now)
+				r.Propose(r.now, 1, r.now+time.Minute, nil)
+				err := r.try()
 				if at := r.Node.Status().Snapshot; err != nil || (at > 0) != (fault == "") {
 					t.Errorf("with the fault %q, the snapshot is at index %d: %v", fault, at, err)
 				}

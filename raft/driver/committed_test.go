@@ -13,10 +13,7 @@ import (
 // followerWithCommit starts a follower that knows entry 1 to be committed, and has not stored that.
 func followerWithCommit(t *testing.T, s driver.Storage) *driver.Driver[int, int] {
 	t.Helper()
-	d := start(t, options{
-		Settings: raft.Settings{ID: "a", Members: []raft.NodeID{"b", "a", "c"}, Start: raft.FirstStart},
-		Storage:  s,
-	})
+	d := start(t, options{Settings: following(0, false), Storage: s})
 	commitNoOp(d, "b", 1)
 	return d
 }

@@ -469,9 +469,7 @@ func TestErrorsNameTheirCause(t *testing.T) {
 	})
 	inBubble(t, "snapshot rejected", func(t *testing.T) {
 		d := start(t, options{Settings: three})
-		d.Receive(fromPeer(raft.InstallSnapshot{
-			Index: 5, Term: 1, Config: raft.Configuration{Voters: three.Members}, Size: 1, Data: []byte("x"),
-		}))
+		d.Receive(fromPeer(snapshotAt(5, "x")))
 		_, err := d.Apply(t.Context(), 1)
 		wantError(t, "Apply", err, raft.ErrUnknown, driver.ErrRestore)
 	})

@@ -181,31 +181,17 @@ func TestStorageFailure(t *testing.T) {
 // A snapshot that the state machine rejects fails the node, and does not reach the disk, where it
 // would prevent every restart.
 func TestUnreadableState(t *testing.T) {
-	d := &disk{}
-	r := newReplica(t, d, "a", "b")
-	body := raft.InstallSnapshot{
-		Index: 5, Term: 1, Config: raft.Configuration{Voters: []raft.NodeID{"a", "b"}}, Size: 1, Data: []byte("x"),
-	}
-	if err := r.Node.Step(0, raft.Message{Message: core.Message{From: "b", To: "a", Term: 1, Body: body}}); err != nil {
-		t.Fatal(err)
-	}
-	if err := r.Drain(second); err == nil || !r.Node.Status().Failed {
+	f := newStepped(t, following(0, false), &disk{}, &counter{})
+	if err := f.try(snapshotAt(5, "x")); err == nil || !f.Node.Status().Failed {
 		t.Errorf("the node has not failed: %v", err)
 	}
-	if saved, err := d.Load(); err != nil || saved.Snapshot.Index > 0 {
-		t.Errorf("on disk there is %+v, %v", saved.Snapshot, err)
-	}
+	f.wantSnapshotAt(0)
 }
 
 // A command that cannot be decoded is refused, and later commands are executed.
 func TestUnreadableCommand(t *testing.T) {
 	r := newReplica(t, &disk{}, "a")
-	r.Codec.Decode = func(text []byte) (int, error) {
-		if string(text) == "5" {
-			return 0, errors.New("five")
-		}
-		return strconv.Atoi(string(text))
-	}
+	r.Codec.Decode = noFives.Decode
 	answers := map[int]error{}
 	for _, n := range []int{5, 6} {
 		r.Propose(second(), n, time.Minute, func(_ int, err error) { answers[n] = err })
@@ -220,7 +206,7 @@ func TestUnreadableCommand(t *testing.T) {
 // remembering is a counter that adds each number once.
 type remembering struct {
 	counter
-	sums map[int]int
+	sums map[int]int `json:"-"`
 }
 
 func (r remembering) Known(n int) (sum int, is bool) {
@@ -235,8 +221,7 @@ func (r remembering) Apply(i raft.Index, n int) int {
 
 // A command whose result the state machine remembers does not enter the log.
 func TestKnownAnswers(t *testing.T) {
-	r := newReplica(t, &disk{}, "a")
-	r.Machine = &remembering{sums: map[int]int{}}
+	r := newStepped(t, alone, &disk{}, &remembering{sums: map[int]int{}})
 	for range 3 {
 		var sum int
 		r.Propose(second(), 5, time.Minute, func(result int, _ error) { sum = result })
@@ -473,18 +458,13 @@ func TestNoSpaceForSnapshots(t *testing.T) {
 	settings := raft.Settings{ID: "a", Members: []raft.NodeID{"a"}, SnapshotEntries: 3}
 	sum := 0
 	for range 2 {
-		r, err := driver.NewReplica(settings, d, &counter{}, driver.Codec[int]{}, 0)
-		if err != nil {
-			t.Fatal(err)
-		}
-		var now time.Duration
+		f := newStepped(t, settings, d, &counter{})
+		f.Send = nil // a sole node needs none
 		for range 10 {
-			r.Propose(now, 1, time.Hour, func(n int, _ error) { sum = n })
-			now += time.Minute
-			r.Node.Tick(now)
-			if err := r.Drain(func() time.Duration { return now }); err != nil {
-				t.Fatal(err)
-			}
+			f.Propose(f.now, 1, time.Hour, func(n int, _ error) { sum = n })
+			f.now += time.Minute
+			f.Node.Tick(f.now)
+			f.receive()
 		}
 	}
 	if saved, _ := d.Load(); sum != 20 || saved.Snapshot.Index > 0 {
@@ -493,14 +473,8 @@ func TestNoSpaceForSnapshots(t *testing.T) {
 
 	d = &disk{}
 	d.noSnapshots.Store(true)
-	r := newReplica(t, d, "a", "b")
-	body := raft.InstallSnapshot{
-		Index: 5, Term: 1, Config: raft.Configuration{Voters: []raft.NodeID{"a", "b"}}, Size: 1, Data: []byte("5"),
-	}
-	if err := r.Node.Step(0, raft.Message{Message: core.Message{From: "b", To: "a", Term: 1, Body: body}}); err != nil {
-		t.Fatal(err)
-	}
-	if err := r.Drain(second); !errors.Is(err, raft.ErrFull) {
+	f := newStepped(t, following(0, false), d, &counter{})
+	if err := f.try(snapshotAt(5, "5")); !errors.Is(err, raft.ErrFull) {
 		t.Errorf("without space for the leader's snapshot: %v", err)
 	}
 }
@@ -517,11 +491,7 @@ func TestBlockedFollowerHandlesMessagesFirst(t *testing.T) {
 			},
 			Storage: &disk{delay: time.Second},
 			Send: func(messages []raft.Message) {
-				for _, m := range messages {
-					if _, ok := m.Body.(raft.PreVoteRequest); ok {
-						asked.Add(1)
-					}
-				}
+				asked.Add(int32(len(bodiesOf[raft.PreVoteRequest](messages))))
 			},
 		})
 		for i := range raft.Index(400) { // the leader writes every 50 ms, and each sync takes a second

@@ -58,11 +58,9 @@ func TestEmptySnapshotIsRestored(t *testing.T) {
 	} {
 		for _, streams := range []bool{false, true} {
 			voters, state := []raft.NodeID{"n1", "n2", "n3"}, c.initial
-			storage := &spooler{}
-			_ = storage.Write(raft.Update{HardState: &raft.HardState{Term: 1}, Snapshot: &raft.Snapshot{
-				Index: 5, Term: 1, Config: raft.Configuration{Voters: voters, Witnesses: c.witnesses},
-			}})
-			_ = storage.Sync()
+			stored := snapshotAt(5, "")
+			stored.Config = raft.Configuration{Voters: voters, Witnesses: c.witnesses}
+			storage := storing(stored)
 			var machine driver.StateMachine[string, string] = &state
 			if streams {
 				machine = streamingRegister{&state}

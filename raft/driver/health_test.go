@@ -156,19 +156,6 @@ func (n *watchedNode) wantLogged(want ...string) {
 	}
 }
 
-// streamingFollower returns the settings of a node that follows the sender of fromPeer.
-func streamingFollower() raft.Settings {
-	return raft.Settings{
-		ID: "a", Members: []raft.NodeID{"a", "b"}, Start: raft.FirstStart, StreamSnapshots: true,
-	}
-}
-
-func wholeSnapshot() raft.Message {
-	chunk := raft.InstallSnapshot{Index: 1, Term: 1, Size: 1, Data: []byte("1")}
-	chunk.Config.Voters = streamingFollower().Members
-	return fromPeer(chunk)
-}
-
 func TestHungStorageIsReported(t *testing.T) {
 	for _, method := range []string{"Write", "Sync"} {
 		synctest.Test(t, func(t *testing.T) {
@@ -346,9 +333,9 @@ func TestHungSnapshotIsReported(t *testing.T) {
 
 func TestHungTransferIsReported(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n := startWatched(t, streamingFollower())
+		n := startWatched(t, following(0, true))
 		n.disk.hangsIn.Store("Spool.Write")
-		n.Receive(wholeSnapshot())
+		n.Receive(fromPeer(snapshotAt(1, "1")))
 		n.wantAfter(31*time.Second, driver.SnapshotFailed)
 		n.wantAfter(time.Minute, "")
 	})
@@ -357,9 +344,9 @@ func TestHungTransferIsReported(t *testing.T) {
 // No later snapshot would end the problem of a follower that has got the entries instead.
 func TestSnapshotFailureEndsWhenTheSnapshotIsNotNeeded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n := startWatched(t, streamingFollower())
+		n := startWatched(t, following(0, true))
 		n.disk.fullIn.Store("Spool")
-		n.Receive(wholeSnapshot())
+		n.Receive(fromPeer(snapshotAt(1, "1")))
 		n.wantAfter(time.Second, driver.SnapshotFailed)
 		entries := []raft.Entry{{Index: 1, Term: 1}}
 		n.Receive(fromPeer(core.AppendRequest{Entries: entries, Commit: 1}))

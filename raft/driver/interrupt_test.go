@@ -80,12 +80,8 @@ func TestStopInterruptsASnapshot(t *testing.T) {
 
 func TestStopInterruptsARestore(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		settings := streamingFollower()
-		wantInterrupted(t, settings, func(d *driver.Driver[int, int]) {
-			d.Receive(fromPeer(raft.InstallSnapshot{
-				Index: 5, Term: 1, Config: raft.Configuration{Voters: settings.Members},
-				Size: streamedBytes, Data: make([]byte, streamedBytes),
-			}))
+		wantInterrupted(t, following(0, true), func(d *driver.Driver[int, int]) {
+			d.Receive(fromPeer(snapshotAt(5, strings.Repeat(" ", streamedBytes))))
 		})
 	})
 }

@@ -57,15 +57,10 @@ func TestTextInTheLogWins(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		forwarded := make(chan raft.ProposeRequest, 100)
 		d := start(t, options{
-			Settings: raft.Settings{
-				ID: "a", Members: []raft.NodeID{"a", "b"}, Start: raft.FirstStart,
-			},
-			Codec: noFives,
+			Settings: following(0, false), Codec: noFives,
 			Send: func(messages []raft.Message) {
-				for _, m := range messages {
-					if request, ok := m.Body.(raft.ProposeRequest); ok {
-						forwarded <- request
-					}
+				for _, request := range bodiesOf[raft.ProposeRequest](messages) {
+					forwarded <- request
 				}
 			},
 		})

@@ -195,46 +195,29 @@ func TestSlowLeaderIsThrottled(t *testing.T) {
 // Until the state machine has restored a snapshot, the node neither stores nor acknowledges it.
 // Entries that are committed meanwhile are not applied on top of it, and cause no snapshot.
 func TestNodeWaitsForRestore(t *testing.T) {
-	d, members := &disk{}, []raft.NodeID{"a", "b", "c"}
-	settings := raft.Settings{ID: "a", Members: members, Start: raft.FirstStart, SnapshotEntries: 1}
-	r, err := driver.NewReplica(settings, d, &counter{}, driver.Codec[int]{}, 0)
-	if err != nil {
+	f := newStepped(t, following(1, false), &disk{}, &counter{})
+	f.Deferred = true
+	acknowledged := func() (match raft.Index) {
+		for _, reply := range bodiesOf[core.AppendReply](f.sent) {
+			match = max(match, reply.Match)
+		}
+		return match
+	}
+	f.receive(core.AppendRequest{Entries: committing(0, 1).Entries})
+	f.receive(snapshotAt(5, "5"))
+	f.receive(raft.ReadReply{Commit: 5})
+	f.receive(core.AppendRequest{PrevIndex: 1, PrevTerm: 1, Entries: committing(1, 1).Entries})
+	f.wantSnapshotAt(0)
+	if match := acknowledged(); match != 1 || f.Queued() != 1 {
+		t.Errorf("acknowledged %d, queued %d tasks", match, f.Queued())
+	}
+	f.Deferred = false
+	if err := errors.Join(f.ExecuteNext(f.clock), f.try()); err != nil {
 		t.Fatal(err)
 	}
-	var match raft.Index
-	r.Deferred, r.Send = true, func(messages []raft.Message) {
-		for _, m := range messages {
-			if reply, ok := m.Body.(core.AppendReply); ok {
-				match = max(match, reply.Match)
-			}
-		}
-	}
-	entry := func(i raft.Index) []raft.Entry {
-		id := core.RequestID{Node: "b", Seq: uint64(i)}
-		return []raft.Entry{{Index: i, Term: 1, Request: id, Command: []byte("1")}}
-	}
-	for _, body := range []any{
-		core.AppendRequest{Entries: entry(1)},
-		raft.InstallSnapshot{
-			Index: 5, Term: 1, Config: raft.Configuration{Voters: members}, Size: 1, Data: []byte("5"),
-		},
-		raft.ReadReply{Commit: 5},
-		core.AppendRequest{PrevIndex: 1, PrevTerm: 1, Entries: entry(2)},
-	} {
-		if err := errors.Join(r.Node.Step(0, fromPeer(body)), r.Drain(second)); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if saved, _ := d.Load(); saved.Snapshot.Index != 0 || match != 1 || r.Queued() != 1 {
-		t.Errorf("stored %+v, acknowledged %d, queued %d tasks", saved.Snapshot, match, r.Queued())
-	}
-	r.Deferred = false
-	if err := errors.Join(r.ExecuteNext(second), r.Drain(second)); err != nil {
-		t.Fatal(err)
-	}
-	saved, _ := d.Load()
-	if sum := r.Machine.Query(0); sum != 5 || saved.Snapshot.Index != 5 || match != 5 {
-		t.Errorf("sum %d, stored %+v, acknowledged %d", sum, saved.Snapshot, match)
+	f.wantSnapshotAt(5)
+	if sum, match := f.Machine.Query(0), acknowledged(); sum != 5 || match != 5 {
+		t.Errorf("sum %d, acknowledged %d", sum, match)
 	}
 }
 
@@ -294,13 +277,7 @@ func TestCommandIsForwardedOnceAndWithoutTheMachine(t *testing.T) {
 	f.commit(1)
 	f.Propose(0, 1, time.Minute, nil)
 	f.receive()
-	var forwarded int
-	for _, m := range f.sent {
-		if _, ok := m.Body.(raft.ProposeRequest); ok {
-			forwarded++
-		}
-	}
-	if forwarded != 1 {
+	if len(bodiesOf[raft.ProposeRequest](f.sent)) != 1 {
 		t.Errorf("sent %+v", f.sent)
 	}
 }

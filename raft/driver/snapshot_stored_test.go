@@ -115,8 +115,8 @@ func TestChunkThatWasNotWrittenIsNotAcknowledged(t *testing.T) {
 	f := newStepped(t, following(0, true), s, &streamingCounter{})
 	f.receive(byteOf(snapshotAt(5, "42"), 0))
 	s.wantOpen(t, 0)
-	for _, m := range f.sent {
-		if reply, ok := m.Body.(raft.ChunkReply); ok && reply.Received > 0 {
+	for _, reply := range bodiesOf[raft.ChunkReply](f.sent) {
+		if reply.Received > 0 {
 			t.Errorf("sent %+v", reply)
 		}
 	}

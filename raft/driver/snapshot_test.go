@@ -231,13 +231,8 @@ func TestNoSpaceForStreamedSnapshots(t *testing.T) {
 func TestSpoolGivesWayToTheLog(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &spooler{}
-		settings := raft.Settings{
-			ID: "a", Members: []raft.NodeID{"a", "b"}, Start: raft.FirstStart, StreamSnapshots: true,
-		}
-		d := startMachine(t, &streamingCounter{}, options{Settings: settings, Storage: s})
-		chunk := raft.InstallSnapshot{Index: 5, Term: 1, Size: 2, Data: []byte("1")}
-		chunk.Config.Voters = settings.Members
-		d.Receive(fromPeer(chunk))
+		d := startMachine(t, &streamingCounter{}, options{Settings: following(0, true), Storage: s})
+		d.Receive(fromPeer(byteOf(snapshotAt(5, "12"), 0)))
 		synctest.Wait()
 		s.tight.Store(true)
 		d.Receive(fromPeer(core.AppendRequest{Entries: []raft.Entry{{Index: 1, Term: 1}}}))

@@ -110,9 +110,19 @@ func (f *stepped) runJobs() {
 
 func (f *stepped) wantSnapshotAt(want raft.Index) {
 	f.t.Helper()
-	if saved, _ := f.Storage.Load(); saved.Snapshot.Index != want {
-		f.t.Errorf("the stored snapshot is at index %d, want %d", saved.Snapshot.Index, want)
+	if saved, err := f.Storage.Load(); err != nil || saved.Snapshot.Index != want {
+		f.t.Errorf("the stored snapshot is at %d, want %d: %v", saved.Snapshot.Index, want, err)
 	}
+}
+
+// bodiesOf returns the bodies of the messages of one type.
+func bodiesOf[T any](messages []raft.Message) (bodies []T) {
+	for _, m := range messages {
+		if body, ok := m.Body.(T); ok {
+			bodies = append(bodies, body)
+		}
+	}
+	return bodies
 }
 
 // committing returns the request that appends some commands after an index, and commits them.

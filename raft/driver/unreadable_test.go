@@ -31,15 +31,10 @@ var noFives = driver.Codec[int]{Decode: func(text []byte) (int, error) {
 func TestUnreadableCommandIsRefused(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d := start(t, options{
-			Settings: raft.Settings{
-				ID: "a", Members: []raft.NodeID{"a", "b"}, Start: raft.FirstStart,
-			},
-			Codec: noFives,
+			Settings: following(0, false), Codec: noFives,
 			Send: func(messages []raft.Message) {
-				for _, m := range messages {
-					if _, ok := m.Body.(raft.ProposeRequest); ok {
-						t.Errorf("forwarded %+v", m.Body)
-					}
+				for _, request := range bodiesOf[raft.ProposeRequest](messages) {
+					t.Errorf("forwarded %+v", request)
 				}
 			},
 		})

@@ -11,22 +11,27 @@ import (
 	"maelraft/raft/session"
 )
 
-func startCounter(t *testing.T) *driver.Driver[session.Command[int], session.Result[int]] {
+type (
+	sessionNode = driver.Driver[session.Command[int], session.Result[int]]
+	options     = driver.Options[session.Command[int], session.Result[int]]
+)
+
+// start runs a machine inside sessions, in a cluster of one node.
+func start(t *testing.T, inner session.Inner[int, int], o options) *sessionNode {
 	t.Helper()
-	machine, _ := session.New(&counter{}, nil, session.Limits{Answers: 8})
-	node, err := driver.Start(driver.Options[session.Command[int], session.Result[int]]{
-		Settings: raft.Settings{ID: "a", Members: []raft.NodeID{"a"}},
-		Machine:  machine, Storage: &driver.MemoryStorage{}, Log: slog.New(slog.DiscardHandler),
-	})
+	o.Machine, _ = session.New(inner, nil, session.Limits{Answers: 8})
+	o.Settings.ID, o.Settings.Members = "a", []raft.NodeID{"a"}
+	o.Log = slog.New(slog.DiscardHandler)
+	node, err := driver.Start(o)
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { node.Stop() })
+	t.Cleanup(node.Stop)
 	return node
 }
 
 func TestCommandWithoutAClientIsRefused(t *testing.T) {
-	node := startCounter(t)
+	node := start(t, &counter{}, options{})
 	for id := range uint64(2) {
 		_, err := node.Apply(t.Context(), session.Command[int]{ID: id, Op: 1})
 		if !errors.Is(err, session.ErrNoClient) || errors.Is(err, raft.ErrUnknown) {
@@ -40,7 +45,7 @@ func TestCommandWithoutAClientIsRefused(t *testing.T) {
 
 // A program gives each request a client name and an ID, and nothing else.
 func TestDriverSetsSeen(t *testing.T) {
-	node := startCounter(t)
+	node := start(t, &counter{}, options{})
 	want := func(id uint64, want session.Result[int]) {
 		t.Helper()
 		got, err := node.Apply(t.Context(), session.Command[int]{Client: "alice", ID: id, Op: 1})
@@ -57,20 +62,11 @@ func TestDriverSetsSeen(t *testing.T) {
 
 func TestCommandThatDoesNotDecodeIsRefusedForThat(t *testing.T) {
 	type command = session.Command[int]
-	machine, _ := session.New(&counter{}, nil, session.Limits{})
-	node, err := driver.Start(driver.Options[command, session.Result[int]]{
-		Settings: raft.Settings{ID: "a", Members: []raft.NodeID{"a"}},
-		Machine:  machine, Log: slog.New(slog.DiscardHandler),
-		Codec: driver.Codec[command]{
-			Encode: func(command) ([]byte, error) { return []byte("{}"), nil },
-			Decode: func([]byte) (command, error) { return command{Client: "c"}, io.EOF },
-		},
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer node.Stop()
-	_, err = node.Apply(t.Context(), command{Client: "c"})
+	node := start(t, &counter{}, options{Codec: driver.Codec[command]{
+		Encode: func(command) ([]byte, error) { return []byte("{}"), nil },
+		Decode: func([]byte) (command, error) { return command{Client: "c"}, io.EOF },
+	}})
+	_, err := node.Apply(t.Context(), command{Client: "c"})
 	if !errors.Is(err, driver.ErrUnreadable) || errors.Is(err, raft.ErrUnknown) {
 		t.Errorf("got %v", err)
 	}

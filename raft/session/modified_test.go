@@ -13,10 +13,7 @@ func (sorter) Query([]int) int   { return 0 }
 
 // A retry must not count as another command because Apply has modified the first copy.
 func TestRetryOfACommandThatApplyModifies(t *testing.T) {
-	m, err := New(sorter{}, func(c []int) uint64 { return uint64(c[0]) }, Limits{})
-	if err != nil {
-		t.Fatal(err)
-	}
+	m := wrap(t, sorter{}, func(c []int) uint64 { return uint64(c[0]) }, Limits{})
 	first := m.Apply(1, Command[[]int]{Client: "c", ID: 1, Op: []int{3, 2}})
 	retry := m.Apply(2, Command[[]int]{Client: "c", ID: 1, Op: []int{3, 2}})
 	if want := (Result[int]{Executed, 2}); first != want || retry != want {

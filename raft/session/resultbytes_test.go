@@ -20,11 +20,7 @@ func (echo) Query(c string) sized { return sized(c) }
 
 func TestResultBytesForgetsOldestResults(t *testing.T) {
 	newEcho := func(limit int) *Machine[string, sized] {
-		m, err := New(echo{}, digest, Limits{ResultBytes: limit})
-		if err != nil {
-			t.Fatal(err)
-		}
-		return m
+		return wrap(t, echo{}, digest, Limits{ResultBytes: limit})
 	}
 	request := func(id int) Command[string] {
 		return command("c1", uint64(id), raft.Index(id-1), "ten bytes.")

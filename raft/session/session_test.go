@@ -48,14 +48,22 @@ func digest(command string) uint64 {
 	return d
 }
 
-func newMachine(t testing.TB, limits Limits) (*Machine[string, string], *recorder) {
+// wrap is New for arguments that must be valid.
+func wrap[C any, R comparable](
+	t testing.TB, inner Inner[C, R], digest func(C) uint64, limits Limits,
+) *Machine[C, R] {
 	t.Helper()
-	r := &recorder{}
-	m, err := New(r, digest, limits)
+	m, err := New(inner, digest, limits)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return m, r
+	return m
+}
+
+func newMachine(t testing.TB, limits Limits) (*Machine[string, string], *recorder) {
+	t.Helper()
+	r := &recorder{}
+	return wrap(t, r, digest, limits), r
 }
 
 // log applies commands to a machine at consecutive indices.
@@ -183,10 +191,7 @@ func TestClientsTakeOneSlotEach(t *testing.T) {
 // Fifty thousand concurrent new clients are all served with Seen 0, because the default limit holds
 // all their answers.
 func TestManyNewClientsAtOnce(t *testing.T) {
-	m, err := New[int, int](nothing{}, nil, Limits{})
-	if err != nil {
-		t.Fatal(err)
-	}
+	m := wrap(t, nothing{}, nil, Limits{})
 	for i := range 50_000 {
 		if got := m.Apply(raft.Index(i+1), Command[int]{Client: fmt.Sprint("c", i), ID: 1}); got.Status != Executed {
 			t.Fatalf("client %d: %s", i, got.Status)
@@ -222,10 +227,7 @@ func TestLimits(t *testing.T) {
 		{Limits{NameBytes: 1000}, 100, 10},
 		{Limits{NameBytes: 1000}, 1001, 0},
 	} {
-		m, err := New[int, int](nothing{}, nil, c.limits)
-		if err != nil {
-			t.Fatal(err)
-		}
+		m := wrap(t, nothing{}, nil, c.limits)
 		for i := range 1000 {
 			seen := raft.Index(i + 1) // a zero could start the floors, which have no limit
 			m.Apply(seen+1, Command[int]{Client: fmt.Sprintf("%0*d", c.name, i), Seen: seen})
@@ -301,10 +303,7 @@ func (speller) Query(int) spelled   { return spelled{} }
 
 // Two results with the same JSON are stored once in a snapshot. Otherwise Restore would refuse it.
 func TestResultsThatLookAlike(t *testing.T) {
-	m, err := New[int, spelled](speller{}, nil, Limits{})
-	if err != nil {
-		t.Fatal(err)
-	}
+	m := wrap(t, speller{}, nil, Limits{})
 	for i := range 4 {
 		m.Apply(raft.Index(i+1), Command[int]{ID: uint64(i), Op: i})
 	}
@@ -324,16 +323,13 @@ func (l large) Snapshot() []byte { return l.state }
 // A capture copies a large state once, and Restore does not copy it.
 func TestLargeStates(t *testing.T) {
 	const size = 1 << 20
-	m, err := New[int, int](large{state: make([]byte, size)}, nil, Limits{})
-	if err != nil {
-		t.Fatal(err)
-	}
+	m := wrap(t, large{state: make([]byte, size)}, nil, Limits{})
 	var before, between, after runtime.MemStats
 	snapshot := bytes.NewBuffer(make([]byte, 0, 2*size))
 	runtime.ReadMemStats(&before)
 	_ = m.CaptureStream()(snapshot) // Restore would reject a part
 	runtime.ReadMemStats(&between)
-	err = m.Restore(snapshot.Bytes())
+	err := m.Restore(snapshot.Bytes())
 	runtime.ReadMemStats(&after)
 	write, read := between.TotalAlloc-before.TotalAlloc, after.TotalAlloc-between.TotalAlloc
 	if err != nil || write > size*3/2 || read > size/2 {
@@ -342,10 +338,7 @@ func TestLargeStates(t *testing.T) {
 }
 
 func BenchmarkApply(b *testing.B) {
-	m, err := New[int, int](nothing{}, nil, Limits{})
-	if err != nil {
-		b.Fatal(err)
-	}
+	m := wrap(b, nothing{}, nil, Limits{})
 	names := make([]string, 8192)
 	for i := range names {
 		names[i] = fmt.Sprint("c", i)

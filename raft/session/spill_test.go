@@ -2,7 +2,6 @@ package session_test
 
 import (
 	"io"
-	"log/slog"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -10,7 +9,6 @@ import (
 	"time"
 
 	"maelraft/raft"
-	"maelraft/raft/driver"
 	"maelraft/raft/session"
 	"maelraft/raft/wal"
 )
@@ -39,28 +37,15 @@ type elsewhere struct{ wal.FS }
 
 func (elsewhere) Path(name string) string { return "/no/such/volume/" + name }
 
-func openLog(t *testing.T, fs wal.FS) *wal.Storage {
+// startLarge starts a node that streams its snapshots, and has its log in a file system.
+func startLarge(t *testing.T, fs wal.FS) *sessionNode {
 	storage, err := wal.Open(wal.Options{FS: fs, Identity: wal.Identity{Node: "a"}})
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = storage.Close() })
-	return storage
-}
-
-func startLarge(
-	t *testing.T, storage driver.Storage,
-) *driver.Driver[session.Command[int], session.Result[int]] {
-	machine, _ := session.New(&large{}, nil, session.Limits{})
-	node, err := driver.Start(driver.Options[session.Command[int], session.Result[int]]{
-		Settings: raft.Settings{ID: "a", Members: []raft.NodeID{"a"}, StreamSnapshots: true},
-		Machine:  machine, Storage: storage, Log: slog.New(slog.DiscardHandler),
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(node.Stop)
-	return node
+	settings := raft.Settings{StreamSnapshots: true}
+	return start(t, &large{}, options{Settings: settings, Storage: storage})
 }
 
 // Either the log's directory or the temporary one is enough.
@@ -73,7 +58,7 @@ func TestLargeStreamStaysOutOfMemory(t *testing.T) {
 			} else {
 				fs = elsewhere{fs}
 			}
-			node := startLarge(t, openLog(t, fs))
+			node := startLarge(t, fs)
 			var before, after runtime.MemStats
 			runtime.ReadMemStats(&before)
 			_, write, err := node.Backup(session.Command[int]{}, time.Minute)
@@ -97,7 +82,7 @@ func TestStartRemovesOnlySpillsOfACrash(t *testing.T) {
 		}
 	}
 	fs, _ := wal.Dir(dir)
-	startLarge(t, openLog(t, fs))
+	startLarge(t, fs)
 	for name, want := range stays {
 		if _, err := os.Stat(filepath.Join(dir, name)); (err == nil) != want {
 			t.Errorf("%s: %v", name, err)
