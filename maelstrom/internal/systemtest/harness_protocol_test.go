@@ -66,7 +66,7 @@ func number(i int) kv.Value { return value(strconv.Itoa(i)) }
 // replica is the machine of a lin-kv node, and the store inside it.
 type replica struct {
 	*session.Machine[kv.Command, kv.Result]
-	store *kv.Store
+	store *kv.Store `json:"-"` // Machine stores it
 }
 
 func newReplica(limits session.Limits) replica {
