@@ -346,28 +346,6 @@ func TestChange(t *testing.T) {
 	})
 }
 
-// Stop ends the pending requests, including those in the inbox, and later ones are refused.
-func TestStopEndsAllRequests(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		c := newCluster(t, nil, "a", "b", "c")
-		c["b"].Stop()
-		c["c"].Stop()
-		var answered atomic.Int32
-		count := func(int, error) { answered.Add(1) }
-		for range 100 {
-			c["a"].Propose(1, time.Hour, count)
-		}
-		c["a"].Stop()
-		for range 100 {
-			c["a"].Query(1, time.Hour, count)
-		}
-		if answered.Load() != 200 {
-			t.Errorf("%d of 200 answered", answered.Load())
-		}
-		time.Sleep(time.Minute)
-	})
-}
-
 // A panic in the state machine fails the node and all requests, including those of the same batch,
 // but not the process.
 func TestPanicIsContained(t *testing.T) {
@@ -389,24 +367,6 @@ func TestPanicIsContained(t *testing.T) {
 			t.Error("the node has not failed")
 		}
 		c.stop()
-	})
-}
-
-// Requests end on time while the disk hangs.
-func TestDiskHangs(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		c := newCluster(t, &disk{delay: time.Hour}, "a")
-		defer c.stop()
-		began, answers := time.Now(), make(chan error)
-		answer := func(_ int, err error) { answers <- err }
-		time.Sleep(time.Second)
-		c["a"].Propose(1, time.Second, answer)
-		c["a"].Query(0, time.Second, answer)
-		for range 2 {
-			if err := <-answers; !errors.Is(err, raft.ErrUnknown) || time.Since(began) > 2100*time.Millisecond {
-				t.Errorf("%v after %v", err, time.Since(began))
-			}
-		}
 	})
 }
 

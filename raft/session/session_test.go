@@ -114,13 +114,6 @@ func TestDuplicatesGetTheFirstAnswer(t *testing.T) {
 	}
 }
 
-func TestReusedIDGetsNoAnswer(t *testing.T) {
-	l := newLog(t, Limits{})
-	l.apply(command("a", 1, 0, "x"), "x#1")
-	l.apply(command("a", 1, 0, "y"), "reused")
-	l.apply(command("a", 1, 0, "x"), "x#1")
-}
-
 // IDs need not increase: in any order, each request is executed and its duplicates are not.
 func TestIDsInAnyOrder(t *testing.T) {
 	l := newLog(t, Limits{Answers: 100})

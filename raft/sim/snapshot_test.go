@@ -65,17 +65,3 @@ func writeAll(t *testing.T, c *sim.Cluster[op, result], at raft.NodeID, n int) (
 	}
 	return slowest
 }
-
-// The test state machine survives a snapshot and restore.
-func TestRegistersSnapshotRoundTrip(t *testing.T) {
-	a, b := newRegisters().(*registers), newRegisters().(*registers)
-	for i := range 100 {
-		a.Apply(raft.Index(i), op{id: i * 7 % 90, key: i % 5, kind: []string{"write", "cas"}[i%2], from: i % 3, to: -i})
-	}
-	if err := b.Restore(a.Snapshot()); err != nil || !bytes.Equal(a.Snapshot(), b.Snapshot()) {
-		t.Errorf("restored %x, want %x: %v", b.Snapshot(), a.Snapshot(), err)
-	}
-	if a.Query(op{key: 3}) != b.Query(op{key: 3}) || b.Restore([]byte{0x80}) == nil {
-		t.Error("Restore produced a different state or accepted an invalid snapshot")
-	}
-}

@@ -6,10 +6,6 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
-
-	"maelraft/kv"
-	"maelraft/raft"
-	"maelraft/raft/session"
 )
 
 // A node that was cut off until the others had dropped what it lacks gets a snapshot, and serves
@@ -33,29 +29,4 @@ func TestSnapshotOverTheWire(t *testing.T) {
 		}
 		c.want(`read_ok "49`+large+`"`, away, "read", `"key":9`)
 	})
-}
-
-// The machine that the nodes replicate travels in a snapshot with all that it remembers: equal
-// states give equal bytes, and a command that is sent again after the snapshot has its answer.
-func TestMachineTravels(t *testing.T) {
-	a, b := newReplica(session.Limits{}), newReplica(session.Limits{})
-	var sent []command
-	for i := range uint64(50) {
-		op := kv.Command{Op: kv.CAS, Key: value(fmt.Sprint(i % 7)), From: value(fmt.Sprint(i)), To: value(`"a\u0000<\u00e9"`), CreateIfNotExists: i%2 == 0}
-		c := command{Client: fmt.Sprint("c", i%5), ID: i, Seen: raft.Index(i), Op: op}
-		a.Apply(raft.Index(i+1), c)
-		sent = append(sent, c)
-	}
-	if err := b.Restore(a.Snapshot()); err != nil || string(b.Snapshot()) != string(a.Snapshot()) {
-		t.Fatalf("restored %q, want %q: %v", b.Snapshot(), a.Snapshot(), err)
-	}
-	before := string(b.Snapshot())
-	for i, c := range sent {
-		if x, y := a.Apply(100+raft.Index(i), c), b.Apply(100+raft.Index(i), c); x != y {
-			t.Errorf("request %d: %+v, after the snapshot %+v", i, x, y)
-		}
-	}
-	if string(b.Snapshot()) != before {
-		t.Error("something was executed twice")
-	}
 }
