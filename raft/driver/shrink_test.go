@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"maelraft/internal/capture"
 	"maelraft/raft"
 	"maelraft/raft/driver"
 )
@@ -257,11 +258,16 @@ func restartWithHeap(t *testing.T, m driver.StateMachine[int, int]) *stepped {
 	return newStepped(t, following(0, false), storing(stored), m)
 }
 
+// builtInHeap is a heap whose captures may overlap, like those of a kv.Store.
+type builtInHeap struct{ *heap }
+
+func (builtInHeap) WrappedSource() *capture.Source { return nil }
+
 // The node has taken no snapshot since its start, so it has not timed a capture.
 func TestBusyFollowerMeasuresOnlyACapturer(t *testing.T) {
 	h := &heap{}
 	for machine, want := range map[driver.StateMachine[int, int]]bool{
-		&heap{}: true, blockingHeap{h, h}: false,
+		&heap{}: true, builtInHeap{&heap{}}: true, blockingHeap{h, h}: false,
 	} {
 		f := restartWithHeap(t, machine)
 		f.commit(-smallHeap)
