@@ -190,6 +190,7 @@ func TestClusterIsNewIfItsOnlyEntryIsWiped(t *testing.T) {
 	s.answer("n3", 2, 0, three)
 	s.answer("n3", 3, 0, three)
 	s.answerAsWiped("n1", 3)
+	s.wantState("after one pass with empty logs", 3, recovering)
 	s.answer("n3", 3, 0, three)
 	s.answerAsWiped("n1", 3)
 	s.wantState("with all voters empty", 3, "", "n1", "n3")
@@ -276,6 +277,7 @@ func TestReplyNamesTheRun(t *testing.T) {
 func soloFounder(t *testing.T, voters string, settings Settings) *solo {
 	t.Helper()
 	s, _ := soloEmpty(t, voters, settings)
+	s.answerAsWiped("n4", 0) // it is no voter, and need not reply again
 	for range 2 {
 		s.answerAsWiped("n1", 0)
 		s.answerAsWiped("n3", 0)
@@ -426,6 +428,7 @@ func TestEmptyVotersMustLeaveTheirTerm(t *testing.T) {
 	s.answer("n1", 1, 0, three)
 	wantSentTo[RecoveryRequest](t, "in the new term", s.answer("n3", 0, 0, three), "n1", "n3")
 	s.answer("n1", 2, 0, three)
+	s.answer("n1", 1, 0, three) // an earlier reply
 	s.answer("n3", 1, 0, three)
 	s.wantState("while n3 may take entries", 2, recovering, "n3")
 	s.answer("n3", 2, 0, three)
@@ -509,8 +512,10 @@ func TestNonVoterDeposesNoLeader(t *testing.T) {
 
 	s.disk.Term = 5 // as if a leader had replied
 	s.restart()
-	s.answer("n1", 5, 0, "n1 n3")
-	s.answer("n3", 5, 0, "n1 n3")
+	for range 2 {
+		s.answer("n1", 5, 0, "n1 n3")
+		s.answer("n3", 5, 0, "n1 n3")
+	}
 	s.wantState("if the initial voters are empty", 5, recovering)
 }
 

@@ -138,7 +138,8 @@ func (s *State) Snapshot() (text []byte, err error) {
 	}
 	machine := s.machine.Interface()
 	var written bytes.Buffer
-	encoder := jsontext.NewEncoder(&written, json.DefaultOptionsV1(), jsontext.AllowInvalidUTF8(false))
+	encoder := jsontext.NewEncoder(&written, json.DefaultOptionsV1(),
+		jsontext.AllowInvalidUTF8(false), jsontext.AllowDuplicateNames(false))
 	if err := jsonv2.MarshalEncode(encoder, machine); err != nil {
 		return nil, fmt.Errorf("at or after %.200q: %w", encoder.StackPointer(), err)
 	}

@@ -119,6 +119,7 @@ func TestValueThatJSONCannotCarryFailsTheSnapshot(t *testing.T) {
 		List        *[]int
 		Rate        float64
 		Name        string
+		Times       map[time.Time]int
 	}
 	for want, change := range map[string]func(*machine){
 		"refer to the same memory":              func(m *machine) { m.Ring = &node{}; m.Ring.Next = m.Ring },
@@ -127,6 +128,10 @@ func TestValueThatJSONCannotCarryFailsTheSnapshot(t *testing.T) {
 		"List points to nil":                    func(m *machine) { m.List = new([]int) },
 		`"/Rate": json: unsupported value: NaN`: func(m *machine) { m.Rate = math.NaN() },
 		`"/Name"`:                               func(m *machine) { m.Name = "\xff" },
+		"duplicate": func(m *machine) {
+			now := time.Now()
+			m.Times = map[time.Time]int{now: 1, now.Round(0): 2}
+		},
 		"nested too deeply": func(m *machine) {
 			for range 100_000 {
 				m.Ring = &node{m.Ring}

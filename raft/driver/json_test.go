@@ -88,6 +88,7 @@ func (c computed) MarshalJSON() ([]byte, error) {
 }
 
 func TestJSONRefusesWhatItWouldAlter(t *testing.T) {
+	now := time.Now()
 	var none *int
 	var deep chain
 	for range 6000 {
@@ -144,6 +145,8 @@ func TestJSONRefusesWhatItWouldAlter(t *testing.T) {
 		"not addressable":    {encodeError(boxed{1}), "field n"},
 		"pointer to nil":     {encodeError(&none), "dropped"},
 		"colliding keys":     {encodeError(map[parity]int{0: 1, 2: 1}), "same text"},
+		"nil in a map":       {encodeError(map[int]*[]int{1: new([]int)}), "dropped"},
+		"colliding times":    {encodeError(map[time.Time]int{now: 1, now.Round(0): 2}), "same text"},
 		"large integer":      {encodeError(map[string]any{"n": int64(1<<53 + 1)}), "rounded"},
 		"nested integer":     {encodeError[any]([][]uint64{{math.MaxUint64}}), "rounded"},
 		"big.Int in any":     {encodeError[any](big.NewInt(1<<60 + 1)), "rounded"},
