@@ -56,7 +56,10 @@ func (s streamingShop) CaptureStream() func(io.Writer) error {
 	}
 }
 
-func (streamingShop) RestoreStream(r io.Reader) error { _, err := io.Copy(io.Discard, r); return err }
+func (streamingShop) RestoreStream(r io.Reader) error {
+	_, err := io.Copy(io.Discard, r)
+	return err
+}
 
 // Each step is "apply", "restore" or the result of a capture, and a snapshot.
 func TestRulesForOwnSnapshots(t *testing.T) {

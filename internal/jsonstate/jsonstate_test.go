@@ -31,6 +31,7 @@ type (
 	node    struct{ Next *node }
 	counted struct{ Hits atomic.Int64 }
 
+	ownText       struct{ s string }
 	ownJSON       struct{ n int }
 	lockedOwnJSON struct {
 		mu sync.Mutex
@@ -47,6 +48,9 @@ func (u *upper) UnmarshalText(text []byte) error {
 	*u = upper(strings.ToLower(string(text)))
 	return nil
 }
+
+func (o ownText) MarshalJSON() ([]byte, error)  { return json.Marshal(o.s) }
+func (o *ownText) UnmarshalJSON(b []byte) error { return json.Unmarshal(b, &o.s) }
 
 func (o *ownJSON) MarshalJSON() ([]byte, error) { return json.Marshal(o.n) }
 func (o *ownJSON) UnmarshalJSON(b []byte) error { return json.Unmarshal(b, &o.n) }
@@ -119,15 +123,20 @@ func TestValueThatJSONCannotCarryFailsTheSnapshot(t *testing.T) {
 		List        *[]int
 		Rate        float64
 		Name        string
+		Own         ownText
 		Times       map[time.Time]int
 	}
 	for want, change := range map[string]func(*machine){
-		"refer to the same memory":              func(m *machine) { m.Ring = &node{}; m.Ring.Next = m.Ring },
 		"Same and Stock refer to the":           func(m *machine) { m.Same = m.Stock },
 		"Line and Lines refer to the":           func(m *machine) { m.Line = &m.Lines[1] },
 		"List points to nil":                    func(m *machine) { m.List = new([]int) },
 		`"/Rate": json: unsupported value: NaN`: func(m *machine) { m.Rate = math.NaN() },
 		`"/Name"`:                               func(m *machine) { m.Name = "\xff" },
+		"not UTF-8":                             func(m *machine) { m.Own.s = "\xff" },
+		"refer to the same memory": func(m *machine) {
+			m.Ring = &node{}
+			m.Ring.Next = m.Ring
+		},
 		"duplicate": func(m *machine) {
 			now := time.Now()
 			m.Times = map[time.Time]int{now: 1, now.Round(0): 2}
@@ -160,13 +169,14 @@ func TestRestore(t *testing.T) {
 		return v
 	}
 	const untouched = `{"Items":{"gift":2},"Next":50,"Limit":10,"Totals":{"Sold":0,"Max":9}}`
+	const withoutNew = `{"Items":null,"Next":2,"Totals":{"Sold":0,"Max":9}}`
 	for snapshot, want := range map[string]string{
 		// Nothing merges, and an omitted field is zero.
 		`{"Items":{"a":1},"Next":0,"Totals":{"Sold":1,"Max":0}}`: "",
 		// An older version lacks fields, which get their initial values.
 		`{"totals":{"Sold":3}}`: `{"Items":{"gift":1},"Next":1,"Totals":{"Sold":3,"Max":9}}`,
 		// A newer version has further fields.
-		`{"Items":null,"Next":2,"Totals":{},"New":{}}`: `{"Items":null,"Next":2,"Totals":{"Sold":0,"Max":9}}`,
+		`{"Items":null,"Next":2,"Totals":{},"New":{}}`: withoutNew,
 		`{"Items":null,"Next":2,"Totals":{},"New":1}`:  untouched,
 		`{"Next":2,"Items":[]}`:                        untouched,
 		`{"Next":2} {}`:                                untouched,

@@ -111,6 +111,35 @@ func TestSnapshotThatOmitsStateKeepsTheLog(t *testing.T) {
 	}
 }
 
+// private marshals itself, but has no exported field.
+type private struct{ sum int }
+
+func (p *private) Apply(_ raft.Index, n int) int { p.sum += n; return p.sum }
+func (p *private) Query(int) int                 { return p.sum }
+func (p *private) Snapshot() []byte              { return []byte("{}") }
+func (p *private) Restore([]byte) error          { return nil }
+
+type privateWithoutIndex struct{ private }
+
+func (p *privateWithoutIndex) Apply(n int) int { return p.private.Apply(0, n) }
+
+func TestEmptyObjectAfterACommandKeepsTheLog(t *testing.T) {
+	settings := raft.Settings{SnapshotEntries: 5}
+	plain, withSessions := &driver.MemoryStorage{}, &driver.MemoryStorage{}
+	commit, _ := soleReplica(t, settings, plain, &private{})
+	machine, _ := session.New(&privateWithoutIndex{}, nil, session.Limits{})
+	commitOnce, _ := soleReplica(t, settings, withSessions, machine)
+	for id := range uint64(10) {
+		commit(1)
+		commitOnce(session.Command[int]{Client: "c", ID: 1 + id, Op: 1})
+	}
+	for name, storage := range map[string]driver.Storage{"driver": plain, "session": withSessions} {
+		if saved, _ := storage.Load(); saved.Snapshot.Index > 0 {
+			t.Errorf("%s: {} has replaced the log", name)
+		}
+	}
+}
+
 func TestMachineThatJSONWouldAlterIsRefused(t *testing.T) {
 	_, err := soleReplica(t, raft.Settings{}, &driver.MemoryStorage{}, &hiddenCounter{})
 	if err == nil || !strings.Contains(err.Error(), "the field count is not exported; export it") {

@@ -50,7 +50,8 @@ func TestCatchUpBySnapshot(t *testing.T) {
 		if l, a := c.Node(leader).View(), c.Node(isolated).View(); c.Leader() != leader || a.Applied != l.Applied || c.Err() != nil {
 			t.Fatalf("seed %d: applied %d, the leader %s of term %d %d: %v", seed, a.Applied, c.Leader(), l.Term, l.Applied, c.Err())
 		}
-		if !bytes.Equal(c.Machine(leader).(*registers).Snapshot(), c.Machine(isolated).(*registers).Snapshot()) {
+		want, got := c.Machine(leader).(*registers), c.Machine(isolated).(*registers)
+		if !bytes.Equal(want.Snapshot(), got.Snapshot()) {
 			t.Errorf("seed %d: the states differ", seed)
 		}
 	}

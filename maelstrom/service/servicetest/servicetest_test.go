@@ -63,6 +63,37 @@ func requireFindings(t *testing.T, cases []faulty) {
 	}
 }
 
+// untagged is correct, but a node cannot tell that its unexported field is no state.
+type untagged struct {
+	*pool
+	reads int
+}
+
+func (u *untagged) Query(c command) result     { u.reads++; return u.pool.Query(c) }
+func (u *untagged) Restore(state []byte) error { return u.pool.Restore(state) }
+
+// withoutMethods has no Snapshot and Restore, and a field that JSON would omit.
+type withoutMethods struct{ writes int }
+
+func (w *withoutMethods) Apply(command) (r result) { w.writes++; return r }
+func (w *withoutMethods) Query(command) (r result) { return r }
+
+func TestNodeCouldNotStoreTheState(t *testing.T) {
+	type machine = service.Machine[command, result]
+	requireFindings(t, []faulty{
+		{
+			"a failed snapshot",
+			serviceOf(func() machine { return &untagged{pool: newPool(hooks{})} }),
+			[]string{"a node would keep its log", "reads"},
+		},
+		{
+			"a refused type",
+			serviceOf(func() machine { return &withoutMethods{} }),
+			[]string{"a node would refuse the machine", "writes"},
+		},
+	})
+}
+
 func TestApplyIsNotDeterministic(t *testing.T) {
 	random := newRandom(t)
 	var counter int64
