@@ -12,8 +12,8 @@ import (
 	"sync"
 	"testing"
 
-	"maelraft/internal/short"
-	"maelraft/internal/testseed"
+	"maelraft/internal/testkit/short"
+	"maelraft/internal/testkit/testseed"
 )
 
 // Each lesson's scenario takes, on our node, all the steps that its captions describe.

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"maelraft/internal/short"
+	"maelraft/internal/testkit/short"
 	"maelraft/raft"
 )
 

@@ -15,7 +15,7 @@ import (
 	"maelraft/internal/bench"
 	"maelraft/internal/bench/cluster/process"
 	"maelraft/internal/bench/faults"
-	"maelraft/internal/short"
+	"maelraft/internal/testkit/short"
 )
 
 // helpOf returns the help of a command at 80 columns.

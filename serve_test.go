@@ -20,7 +20,7 @@ import (
 
 	official "github.com/jepsen-io/maelstrom/demo/go"
 
-	"maelraft/internal/testseed"
+	"maelraft/internal/testkit/testseed"
 	"maelraft/scripts/rig"
 )
 

@@ -13,7 +13,7 @@ import (
 	"syscall"
 	"testing"
 
-	"maelraft/internal/short"
+	"maelraft/internal/testkit/short"
 	"maelraft/scripts/python"
 	"maelraft/scripts/rig"
 )

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"maelraft/internal/canonical"
+	"maelraft/internal/base/canonical"
 )
 
 // Data of format 2, which release 1 wrote, differs in three ways:

@@ -14,7 +14,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"maelraft/internal/testseed"
+	"maelraft/internal/testkit/testseed"
 )
 
 // spelling is one way to write a value. meaning is a naive encoding that is equal exactly for equal

@@ -10,8 +10,8 @@ import (
 	"math"
 	"strconv"
 
-	"maelraft/internal/canonical"
-	"maelraft/internal/capture"
+	"maelraft/internal/base/canonical"
+	"maelraft/internal/base/capture"
 )
 
 // bufferBytes is how much of a snapshot is written or read at a time.

@@ -9,7 +9,7 @@ import (
 	"unicode/utf8"
 	"unsafe"
 
-	"maelraft/internal/canonical"
+	"maelraft/internal/base/canonical"
 )
 
 // The limits of a value. Maelstrom's parser allows twice the depth and digits, which leaves a
@@ -43,7 +43,7 @@ var (
 // compared with Equal; == also compares the spelling.
 type Value struct {
 	raw   string // as written, without white space; canonical if that is much shorter
-	canon string // the canonical form (internal/canonical); often shares memory with raw
+	canon string // the canonical form (internal/base/canonical); often shares memory with raw
 }
 
 // ParseValue parses exactly one JSON text (RFC 8259), which may have white space around it. For any

@@ -16,7 +16,7 @@ import (
 
 	"go.uber.org/goleak"
 
-	"maelraft/internal/short"
+	"maelraft/internal/testkit/short"
 	"maelraft/kv"
 	"maelraft/maelstrom/internal/backend"
 )

@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"maelraft/internal/base/datadir"
-	"maelraft/internal/simfs"
+	"maelraft/internal/testkit/simfs"
 	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/operator"
 	"maelraft/maelstrom/internal/server/mesh"

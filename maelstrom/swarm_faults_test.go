@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"maelraft/internal/simfs"
+	"maelraft/internal/testkit/simfs"
 	"maelraft/maelstrom/internal/backend"
 )
 

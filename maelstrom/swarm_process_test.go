@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"maelraft/internal/base/jsonl"
-	"maelraft/internal/simfs"
+	"maelraft/internal/testkit/simfs"
 	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/backend/drops"
 	"maelraft/maelstrom/internal/node/overlay"

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"maelraft/internal/typecheck"
+	"maelraft/internal/testkit/typecheck"
 )
 
 // extensionOf returns the extension to which a file belongs: snapshots_send.go to "snapshots".

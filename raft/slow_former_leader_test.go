@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"maelraft/internal/short"
+	"maelraft/internal/testkit/short"
 )
 
 // n1 is slow for a while under the leader n2, and recovers. When the next leader crashes, n2 must

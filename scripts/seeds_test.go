@@ -31,7 +31,7 @@ func TestTestsAreSeeded(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, n := range unseeded(file) {
-			t.Errorf("%s: this differs in each run; use internal/testseed or a constant seed",
+			t.Errorf("%s: this differs in each run; use internal/testkit/testseed or a constant seed",
 				files.Position(n.Pos()))
 		}
 	})

@@ -12,8 +12,8 @@ import (
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/history"
 	"maelraft/internal/bench/options"
-	"maelraft/internal/short"
-	"maelraft/internal/testseed"
+	"maelraft/internal/testkit/short"
+	"maelraft/internal/testkit/testseed"
 )
 
 // textChecker checks texts as "maelraft check FILE" does.

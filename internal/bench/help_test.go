@@ -27,7 +27,7 @@ import (
 	"maelraft/internal/bench/series"
 	"maelraft/internal/bench/workload"
 	"maelraft/internal/bench/workload/echo"
-	"maelraft/internal/short"
+	"maelraft/internal/testkit/short"
 )
 
 // The help documents exactly the request types that clients send, and clients accept its example

@@ -13,7 +13,7 @@ import (
 	"maelraft/internal/bench/terminal"
 	"maelraft/internal/bench/virtual"
 	"maelraft/internal/bench/virtual/replay"
-	"maelraft/internal/short"
+	"maelraft/internal/testkit/short"
 	"maelraft/scripts/python"
 )
 

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"maelraft/internal/short"
+	"maelraft/internal/testkit/short"
 )
 
 // The safety properties of Figure 3 hold on a network that loses, duplicates and reorders, and with

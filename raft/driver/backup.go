@@ -5,7 +5,7 @@ import (
 	"io"
 	"time"
 
-	"maelraft/internal/capture"
+	"maelraft/internal/base/capture"
 	"maelraft/raft"
 )
 

@@ -5,7 +5,7 @@ import (
 	"io"
 	"testing"
 
-	"maelraft/internal/capture"
+	"maelraft/internal/base/capture"
 )
 
 // prober is a Streamer that makes many empty writes before its state, as package session does.

@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"maelraft/internal/capture"
+	"maelraft/internal/base/capture"
 	"maelraft/raft"
 )
 

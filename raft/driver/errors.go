@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 
-	"maelraft/internal/capture"
+	"maelraft/internal/base/capture"
 	"maelraft/raft"
 )
 

@@ -13,7 +13,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"maelraft/internal/capture"
+	"maelraft/internal/base/capture"
 	"maelraft/raft"
 )
 

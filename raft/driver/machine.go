@@ -1,7 +1,7 @@
 package driver
 
 import (
-	"maelraft/internal/optional"
+	"maelraft/internal/base/optional"
 	"maelraft/raft"
 )
 

@@ -9,7 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"maelraft/internal/capture"
+	"maelraft/internal/base/capture"
 	"maelraft/raft"
 	"maelraft/raft/driver"
 )

@@ -6,7 +6,7 @@ import (
 	"log/slog"
 	"slices"
 
-	"maelraft/internal/capture"
+	"maelraft/internal/base/capture"
 	"maelraft/raft"
 )
 

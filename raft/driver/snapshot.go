@@ -8,7 +8,7 @@ import (
 	"log/slog"
 	"time"
 
-	"maelraft/internal/capture"
+	"maelraft/internal/base/capture"
 	"maelraft/raft"
 )
 

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"maelraft/internal/capture"
+	"maelraft/internal/base/capture"
 	"maelraft/raft"
 )
 

@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 	"reflect"
 
-	"maelraft/internal/jsontype"
+	"maelraft/internal/base/jsontype"
 	"maelraft/raft/internal/jsoncodec"
 )
 

@@ -8,7 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"maelraft/internal/testseed"
+	"maelraft/internal/testkit/testseed"
 	"maelraft/raft"
 )
 

@@ -9,7 +9,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"maelraft/internal/testseed"
+	"maelraft/internal/testkit/testseed"
 	"maelraft/raft"
 )
 

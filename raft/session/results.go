@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"reflect"
 
-	"maelraft/internal/jsontype"
+	"maelraft/internal/base/jsontype"
 )
 
 // A snapshot holds results as JSON, which cannot bring every Go value back. A node must start from

@@ -6,7 +6,7 @@ import (
 	"errors"
 	"fmt"
 
-	"maelraft/internal/capture"
+	"maelraft/internal/base/capture"
 	"maelraft/raft"
 	"maelraft/raft/driver"
 )

@@ -8,7 +8,7 @@ import (
 	"maps"
 	"slices"
 
-	"maelraft/internal/capture"
+	"maelraft/internal/base/capture"
 	"maelraft/raft"
 	"maelraft/raft/driver"
 )

@@ -6,7 +6,7 @@ import (
 	"errors"
 	"io"
 
-	"maelraft/internal/capture"
+	"maelraft/internal/base/capture"
 	"maelraft/raft/driver"
 )
 

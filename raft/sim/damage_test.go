@@ -7,7 +7,7 @@ import (
 	"math/rand/v2"
 	"slices"
 
-	"maelraft/internal/simfs"
+	"maelraft/internal/testkit/simfs"
 	"maelraft/raft"
 	"maelraft/raft/sim"
 )

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"maelraft/internal/short"
-	"maelraft/internal/simfs"
+	"maelraft/internal/testkit/short"
+	"maelraft/internal/testkit/simfs"
 	"maelraft/raft"
 	"maelraft/raft/sim"
 	"maelraft/raft/wal"

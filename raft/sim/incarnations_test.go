@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"maelraft/internal/short"
+	"maelraft/internal/testkit/short"
 	"maelraft/raft"
 	"maelraft/raft/sim"
 )

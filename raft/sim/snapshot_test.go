@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"maelraft/internal/short"
+	"maelraft/internal/testkit/short"
 	"maelraft/raft"
 	"maelraft/raft/sim"
 )

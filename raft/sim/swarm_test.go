@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"maelraft/internal/short"
+	"maelraft/internal/testkit/short"
 	"maelraft/raft/sim"
 )
 

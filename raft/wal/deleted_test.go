@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"maelraft/internal/simfs"
+	"maelraft/internal/testkit/simfs"
 	"maelraft/raft"
 	"maelraft/raft/driver"
 	"maelraft/raft/wal"

@@ -66,7 +66,7 @@
 //	salvage.go    reading the intact part of a damaged log
 //	migrate.go    directories of earlier releases; format2.go has what only the oldest needs
 //
-// Package wal/simfs is a simulated file system for tests; raft/sim runs whole clusters on it.
+// The tests use a simulated file system, internal/testkit/simfs, and so do those of raft/sim.
 //
 // This package imports only raft, raft/core, internal packages, the standard library and, on
 // Linux, golang.org/x/sys/unix.

@@ -8,7 +8,7 @@ import (
 	"io/fs"
 	"os"
 
-	"maelraft/internal/flock"
+	"maelraft/internal/base/flock"
 	"maelraft/raft"
 	"maelraft/raft/internal/legacy"
 )

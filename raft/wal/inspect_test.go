@@ -10,7 +10,7 @@ import (
 	"sync"
 	"testing"
 
-	"maelraft/internal/simfs"
+	"maelraft/internal/testkit/simfs"
 	"maelraft/raft"
 	"maelraft/raft/core"
 	"maelraft/raft/wal"

@@ -13,9 +13,9 @@ import (
 
 	"pgregory.net/rapid"
 
-	"maelraft/internal/short"
-	"maelraft/internal/simfs"
-	"maelraft/internal/testseed"
+	"maelraft/internal/testkit/short"
+	"maelraft/internal/testkit/simfs"
+	"maelraft/internal/testkit/testseed"
 	"maelraft/raft"
 	"maelraft/raft/core"
 	"maelraft/raft/driver"

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"maelraft/internal/simfs"
+	"maelraft/internal/testkit/simfs"
 	"maelraft/raft"
 	"maelraft/raft/core"
 	"maelraft/raft/driver"

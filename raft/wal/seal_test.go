@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"maelraft/internal/simfs"
+	"maelraft/internal/testkit/simfs"
 	"maelraft/raft/wal"
 )
 

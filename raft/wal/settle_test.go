@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"maelraft/internal/simfs"
+	"maelraft/internal/testkit/simfs"
 	"maelraft/raft"
 	"maelraft/raft/wal"
 )

@@ -12,8 +12,8 @@ import (
 	"strings"
 	"testing"
 
-	"maelraft/internal/short"
-	"maelraft/internal/simfs"
+	"maelraft/internal/testkit/short"
+	"maelraft/internal/testkit/simfs"
 	"maelraft/raft"
 	"maelraft/raft/driver"
 	"maelraft/raft/wal"

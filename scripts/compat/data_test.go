@@ -15,7 +15,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"maelraft/internal/testseed"
+	"maelraft/internal/testkit/testseed"
 	"maelraft/kv"
 	"maelraft/maelstrom"
 	"maelraft/raft/wal"

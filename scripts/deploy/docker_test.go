@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"maelraft/internal/testcache"
+	"maelraft/internal/testkit/testcache"
 	"maelraft/scripts/rig"
 )
 

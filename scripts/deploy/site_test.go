@@ -17,8 +17,8 @@ import (
 	"sync"
 	"testing"
 
-	"maelraft/internal/short"
-	"maelraft/internal/testcache"
+	"maelraft/internal/testkit/short"
+	"maelraft/internal/testkit/testcache"
 	"maelraft/scripts/rig"
 )
 

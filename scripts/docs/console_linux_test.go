@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"maelraft/internal/testcache"
+	"maelraft/internal/testkit/testcache"
 	"maelraft/scripts/compat"
 	"maelraft/scripts/rig"
 )

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"maelraft/internal/typecheck"
+	"maelraft/internal/testkit/typecheck"
 	"maelraft/scripts/compat"
 )
 

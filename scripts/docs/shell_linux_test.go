@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"testing"
 
-	"maelraft/internal/testterminal"
+	"maelraft/internal/testkit/testterminal"
 )
 
 // shell is a bash that takes one command at a time. Variables and background jobs last from one

@@ -14,7 +14,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"maelraft/internal/testterminal"
+	"maelraft/internal/testkit/testterminal"
 	"maelraft/scripts/python"
 )
 

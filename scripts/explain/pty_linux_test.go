@@ -6,7 +6,7 @@ import (
 	"os/exec"
 	"syscall"
 
-	"maelraft/internal/testterminal"
+	"maelraft/internal/testkit/testterminal"
 )
 
 // runInTerminal runs a command in a pseudo-terminal, and returns all that it wrote there. An exit

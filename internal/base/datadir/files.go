@@ -7,7 +7,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"maelraft/internal/durable"
+	"maelraft/internal/base/durable"
 )
 
 // This file reads and writes the small files that a node keeps beside its log.

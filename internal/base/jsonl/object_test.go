@@ -11,7 +11,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"maelraft/internal/testseed"
+	"maelraft/internal/testkit/testseed"
 )
 
 // compareWithEncodingJSON returns an error if ParseObject and encoding/json disagree about a text.

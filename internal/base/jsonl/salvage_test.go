@@ -7,7 +7,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"maelraft/internal/testseed"
+	"maelraft/internal/testkit/testseed"
 )
 
 // drawJSON returns a value whose strings and names look like parts of a message.

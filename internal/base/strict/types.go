@@ -4,8 +4,8 @@ import (
 	"reflect"
 	"slices"
 
+	"maelraft/internal/base/jsontype"
 	"maelraft/internal/base/suggest"
-	"maelraft/internal/jsontype"
 )
 
 // Decoder.DisallowUnknownFields would not do here: it also refuses zero values and the fields of

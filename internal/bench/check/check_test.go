@@ -9,7 +9,7 @@ import (
 
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/options"
-	"maelraft/internal/short"
+	"maelraft/internal/testkit/short"
 )
 
 // checkText checks a history, and counts the bytes that this allocates.

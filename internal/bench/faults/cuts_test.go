@@ -13,7 +13,7 @@ import (
 	"maelraft/internal/bench/faults/faultplan"
 	"maelraft/internal/bench/history"
 	"maelraft/internal/bench/workload/linkv"
-	"maelraft/internal/short"
+	"maelraft/internal/testkit/short"
 )
 
 func TestPlannedCutIsAimedAheadAndComesOnTime(t *testing.T) {

@@ -13,7 +13,7 @@ import (
 	"maelraft/internal/bench/cluster/members"
 	"maelraft/internal/bench/cluster/protocol"
 	"maelraft/internal/bench/faults/faultplan"
-	"maelraft/internal/short"
+	"maelraft/internal/testkit/short"
 )
 
 // drawFitted plays random faults as a test does that has no --nemesis-interval.

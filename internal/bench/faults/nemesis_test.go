@@ -18,7 +18,7 @@ import (
 	"maelraft/internal/bench/faults/disk"
 	"maelraft/internal/bench/faults/faultplan"
 	"maelraft/internal/bench/history"
-	"maelraft/internal/short"
+	"maelraft/internal/testkit/short"
 )
 
 // stage is a fake cluster that records the nemesis's actions.

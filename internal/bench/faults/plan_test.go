@@ -15,7 +15,7 @@ import (
 	"maelraft/internal/bench/faults/disk"
 	"maelraft/internal/bench/faults/faultplan"
 	"maelraft/internal/bench/history"
-	"maelraft/internal/short"
+	"maelraft/internal/testkit/short"
 )
 
 const planLimit = 4 * time.Second

@@ -11,7 +11,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"maelraft/internal/testseed"
+	"maelraft/internal/testkit/testseed"
 )
 
 // overlapping returns the events of n writes. Each starts before the previous one completes, so

@@ -11,7 +11,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"maelraft/internal/testseed"
+	"maelraft/internal/testkit/testseed"
 )
 
 // readForms reads all forms of a text and joins them with spaces. It also returns the line of an

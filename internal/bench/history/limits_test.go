@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"maelraft/internal/testbuild"
+	"maelraft/internal/testkit/testbuild"
 )
 
 func TestNestingLimits(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"maelraft/internal/testseed"
+	"maelraft/internal/testkit/testseed"
 )
 
 // timedEDN formats events of the form "process type time". The time may be nil.

@@ -15,7 +15,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"maelraft/internal/testseed"
+	"maelraft/internal/testkit/testseed"
 )
 
 // anything is an operation with any value.

@@ -11,7 +11,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"maelraft/internal/testseed"
+	"maelraft/internal/testkit/testseed"
 )
 
 // A Set has the listed integers in any order and detects duplicates. A map of counts is the oracle.

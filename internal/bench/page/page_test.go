@@ -24,7 +24,7 @@ import (
 	"maelraft/internal/bench/figures"
 	"maelraft/internal/bench/history"
 	"maelraft/internal/bench/result"
-	"maelraft/internal/short"
+	"maelraft/internal/testkit/short"
 )
 
 // hostile ends a script and starts another wherever it is not escaped.

@@ -18,7 +18,7 @@ import (
 	"maelraft/internal/bench/faults"
 	"maelraft/internal/bench/raft/raftmsg"
 	"maelraft/internal/bench/result"
-	"maelraft/internal/short"
+	"maelraft/internal/testkit/short"
 )
 
 var playerPages = flag.String("player-pages", "", "write the pages for scripts/tools/player here")

@@ -10,7 +10,7 @@ import (
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/options"
 	"maelraft/internal/bench/raft/course"
-	"maelraft/internal/short"
+	"maelraft/internal/testkit/short"
 	"maelraft/scripts/python"
 )
 

@@ -18,7 +18,7 @@ import (
 	"maelraft/internal/bench/raft/raftcheck"
 	"maelraft/internal/bench/result"
 	"maelraft/internal/bench/store"
-	"maelraft/internal/short"
+	"maelraft/internal/testkit/short"
 	"maelraft/scripts/python"
 )
 

@@ -15,8 +15,8 @@ import (
 	"maelraft/internal/bench/options"
 	bench "maelraft/internal/bench/run"
 	"maelraft/internal/bench/summary"
-	"maelraft/internal/short"
-	"maelraft/internal/testterminal"
+	"maelraft/internal/testkit/short"
+	"maelraft/internal/testkit/testterminal"
 )
 
 var update = flag.Bool("update", false, "rewrite testdata/screens with the current output")

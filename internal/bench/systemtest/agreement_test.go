@@ -21,7 +21,7 @@ import (
 	"maelraft/internal/bench/result"
 	"maelraft/internal/bench/result/resultfile"
 	"maelraft/internal/bench/terminal"
-	"maelraft/internal/short"
+	"maelraft/internal/testkit/short"
 )
 
 var (

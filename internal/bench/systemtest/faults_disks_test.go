@@ -17,7 +17,7 @@ import (
 	"maelraft/internal/bench/cluster/process"
 	"maelraft/internal/bench/faults/disk"
 	"maelraft/internal/bench/series"
-	"maelraft/internal/short"
+	"maelraft/internal/testkit/short"
 )
 
 // journalFlag makes the test binary run as a lin-kv store. Its habit and its directory follow.

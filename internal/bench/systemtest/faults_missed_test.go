@@ -12,7 +12,7 @@ import (
 	"maelraft/internal/bench/faults"
 	"maelraft/internal/bench/options"
 	"maelraft/internal/bench/store"
-	"maelraft/internal/short"
+	"maelraft/internal/testkit/short"
 )
 
 // electing returns nodes that echo. From a time on, n1 says in its status that it leads.

@@ -15,7 +15,7 @@ import (
 	"maelraft/internal/bench/faults"
 	"maelraft/internal/bench/options"
 	"maelraft/internal/bench/series"
-	"maelraft/internal/short"
+	"maelraft/internal/testkit/short"
 )
 
 // The toy node stays correct under every fault that it is designed to tolerate.

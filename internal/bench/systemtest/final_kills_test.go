@@ -12,7 +12,7 @@ import (
 	"maelraft/internal/bench/store"
 	"maelraft/internal/bench/summary"
 	"maelraft/internal/bench/workload/benchtest"
-	"maelraft/internal/testseed"
+	"maelraft/internal/testkit/testseed"
 )
 
 // This file tests the final reads that a kill adds to a test of lin-kv.

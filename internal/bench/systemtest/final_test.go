@@ -7,7 +7,7 @@ import (
 
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/faults"
-	"maelraft/internal/short"
+	"maelraft/internal/testkit/short"
 )
 
 // Final reads heal all faults and read every key at every node. The statistics exclude them.

@@ -15,7 +15,7 @@ import (
 	"maelraft/internal/bench/options"
 	"maelraft/internal/bench/result/resultfile"
 	"maelraft/internal/bench/series"
-	"maelraft/internal/testterminal"
+	"maelraft/internal/testkit/testterminal"
 )
 
 // typedTest is what a command line has left behind.

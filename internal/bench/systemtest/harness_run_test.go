@@ -17,7 +17,7 @@ import (
 	"maelraft/internal/bench/run/inprocess"
 	"maelraft/internal/bench/series"
 	"maelraft/internal/bench/store"
-	"maelraft/internal/testseed"
+	"maelraft/internal/testkit/testseed"
 )
 
 // The tests use these types in most of their lines.

@@ -15,7 +15,7 @@ import (
 	"maelraft/internal/bench/result"
 	"maelraft/internal/bench/summary"
 	"maelraft/internal/bench/workload/benchtest"
-	"maelraft/internal/testseed"
+	"maelraft/internal/testkit/testseed"
 )
 
 // killPlan returns a plan that kills n0, or all nodes, one to three times.

@@ -14,7 +14,7 @@ import (
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/faults"
 	"maelraft/internal/bench/series"
-	"maelraft/internal/short"
+	"maelraft/internal/testkit/short"
 )
 
 var luckSeeds = flag.Int("luck-seeds", 0, "run TestLuck with so many seeds, and print its table")

@@ -15,7 +15,7 @@ import (
 	"maelraft/internal/bench/history"
 	"maelraft/internal/bench/options"
 	"maelraft/internal/bench/store"
-	"maelraft/internal/short"
+	"maelraft/internal/testkit/short"
 )
 
 func memberOptions(t *testing.T, seed uint64) Request {

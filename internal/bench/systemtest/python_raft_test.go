@@ -8,7 +8,7 @@ import (
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/result"
 	"maelraft/internal/bench/series"
-	"maelraft/internal/short"
+	"maelraft/internal/testkit/short"
 	"maelraft/scripts/python"
 )
 

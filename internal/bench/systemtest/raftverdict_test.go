@@ -10,7 +10,7 @@ import (
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/result"
 	"maelraft/internal/bench/result/subject"
-	"maelraft/internal/short"
+	"maelraft/internal/testkit/short"
 )
 
 func isAboutRaft(c result.Cause) bool { return c.Subject.Kind == subject.Raft }

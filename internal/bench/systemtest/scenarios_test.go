@@ -11,7 +11,7 @@ import (
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/cluster/process"
 	"maelraft/internal/bench/result"
-	"maelraft/internal/short"
+	"maelraft/internal/testkit/short"
 )
 
 var scenarioSeeds = flag.Uint64("scenario-seeds", 1, "how many seeds each test of scenarios runs")

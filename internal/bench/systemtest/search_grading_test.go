@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"maelraft/internal/short"
+	"maelraft/internal/testkit/short"
 )
 
 func TestManualsGradeBySearchRepeats(t *testing.T) {

@@ -16,7 +16,7 @@ import (
 	"maelraft/internal/bench/result/resultfile"
 	"maelraft/internal/bench/series"
 	"maelraft/internal/bench/store"
-	"maelraft/internal/short"
+	"maelraft/internal/testkit/short"
 )
 
 // This file tests series through the command line of maelraft test, in virtual time.

@@ -27,7 +27,7 @@ import (
 	"maelraft/internal/bench/series"
 	"maelraft/internal/bench/store"
 	"maelraft/internal/bench/terminal"
-	"maelraft/internal/short"
+	"maelraft/internal/testkit/short"
 )
 
 // TestToys runs nodes with one defect each and expects the right verdict,

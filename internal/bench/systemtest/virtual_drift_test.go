@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"maelraft/internal/short"
+	"maelraft/internal/testkit/short"
 	"maelraft/scripts/mutants/plants"
 	"maelraft/scripts/python"
 )

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"maelraft/internal/short"
+	"maelraft/internal/testkit/short"
 	"maelraft/scripts/python"
 )
 

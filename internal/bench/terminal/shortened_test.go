@@ -17,7 +17,7 @@ import (
 	"maelraft/internal/bench/result"
 	"maelraft/internal/bench/result/transcript"
 	"maelraft/internal/bench/summary"
-	"maelraft/internal/testseed"
+	"maelraft/internal/testkit/testseed"
 )
 
 // drawnFinding is a finding in which each line of evidence has one tag, such as story@3.

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"maelraft/internal/bench/cluster/protocol"
-	"maelraft/internal/short"
+	"maelraft/internal/testkit/short"
 	"maelraft/scripts/mutants/plants"
 	"maelraft/scripts/python"
 )

@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"maelraft/internal/short"
+	"maelraft/internal/testkit/short"
 	"maelraft/scripts/python"
 )
 

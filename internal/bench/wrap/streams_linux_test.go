@@ -20,7 +20,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"maelraft/internal/testseed"
+	"maelraft/internal/testkit/testseed"
 )
 
 // inUserNamespace runs the calling test again where it may create networks, and reports whether

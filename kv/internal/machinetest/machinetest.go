@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"maelraft/internal/machinecheck"
-	"maelraft/internal/short"
+	"maelraft/internal/testkit/machinecheck"
+	"maelraft/internal/testkit/short"
 	"maelraft/kv"
 	"maelraft/kv/internal/state"
 	"maelraft/raft/driver"

@@ -3,7 +3,7 @@ package backend
 import (
 	"fmt"
 
-	"maelraft/internal/size"
+	"maelraft/internal/base/size"
 )
 
 // Transfer is a snapshot that a node sends or receives, in the field transfers of status_ok.

@@ -13,7 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"maelraft/internal/short"
+	"maelraft/internal/testkit/short"
 	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/node/backup"
 	"maelraft/maelstrom/service"

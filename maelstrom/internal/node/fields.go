@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"reflect"
 
-	"maelraft/internal/jsontype"
+	"maelraft/internal/base/jsontype"
 )
 
 // place is a type where json.Marshal finds it.

@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	"maelraft/internal/utf8json"
+	"maelraft/internal/base/utf8json"
 )
 
 // storedResult is the JSON of a result, as it is written into a snapshot.

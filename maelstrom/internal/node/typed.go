@@ -7,7 +7,7 @@ import (
 	"reflect"
 
 	"maelraft/internal/base/jsonl"
-	"maelraft/internal/utf8json"
+	"maelraft/internal/base/utf8json"
 	"maelraft/maelstrom/service"
 	"maelraft/raft/driver"
 	"maelraft/raft/session"

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"maelraft/internal/base/datadir"
-	"maelraft/internal/short"
+	"maelraft/internal/testkit/short"
 	"maelraft/maelstrom/internal/backend"
 	"maelraft/raft"
 	"maelraft/raft/driver"

@@ -15,8 +15,8 @@ import (
 	"sync"
 	"time"
 
+	"maelraft/internal/base/durable"
 	"maelraft/internal/base/sockets"
-	"maelraft/internal/durable"
 	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/server/mesh"
 )

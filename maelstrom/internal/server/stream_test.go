@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"maelraft/internal/base/bounded"
-	"maelraft/internal/short"
+	"maelraft/internal/testkit/short"
 	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/server/httpapi"
 )

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"maelraft/internal/simfs"
+	"maelraft/internal/testkit/simfs"
 	"maelraft/raft"
 	"maelraft/raft/wal"
 )

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"maelraft/internal/short"
+	"maelraft/internal/testkit/short"
 	"maelraft/maelstrom"
 	"maelraft/maelstrom/internal/node/backup"
 	"maelraft/maelstrom/internal/operator/certs"

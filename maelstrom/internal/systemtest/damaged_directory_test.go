@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"maelraft/internal/short"
+	"maelraft/internal/testkit/short"
 	"maelraft/maelstrom/internal/server"
 	"maelraft/raft"
 	"maelraft/raft/wal"

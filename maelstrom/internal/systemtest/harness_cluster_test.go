@@ -9,8 +9,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"maelraft/internal/short"
-	"maelraft/internal/testseed"
+	"maelraft/internal/testkit/short"
+	"maelraft/internal/testkit/testseed"
 	"maelraft/maelstrom"
 )
 

@@ -15,8 +15,8 @@ import (
 	"go.uber.org/goleak"
 
 	"maelraft/internal/base/testdir"
-	"maelraft/internal/testbuild"
-	"maelraft/internal/testcache"
+	"maelraft/internal/testkit/testbuild"
+	"maelraft/internal/testkit/testcache"
 	"maelraft/maelstrom"
 )
 

@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"maelraft/internal/short"
+	"maelraft/internal/testkit/short"
 	"maelraft/kv"
 	"maelraft/maelstrom"
 	"maelraft/maelstrom/internal/backend/drops"

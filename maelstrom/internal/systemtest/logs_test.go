@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"maelraft/internal/base/logs"
-	"maelraft/internal/short"
+	"maelraft/internal/testkit/short"
 	"maelraft/maelstrom"
 )
 

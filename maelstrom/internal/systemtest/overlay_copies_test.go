@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"maelraft/internal/short"
+	"maelraft/internal/testkit/short"
 )
 
 // Copies reduce the latency where delays vary.

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"maelraft/internal/base/jsonl"
-	"maelraft/internal/short"
+	"maelraft/internal/testkit/short"
 )
 
 // fleet returns n names.

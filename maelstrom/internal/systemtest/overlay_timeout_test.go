@@ -10,7 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"maelraft/internal/short"
+	"maelraft/internal/testkit/short"
 	"maelraft/maelstrom"
 	"maelraft/maelstrom/service"
 )

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"maelraft/internal/short"
+	"maelraft/internal/testkit/short"
 )
 
 func TestLargeValues(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"maelraft/internal/short"
+	"maelraft/internal/testkit/short"
 	"maelraft/kv"
 	"maelraft/raft"
 	"maelraft/raft/driver"

@@ -12,8 +12,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"maelraft/internal/short"
-	"maelraft/internal/testbuild"
+	"maelraft/internal/testkit/short"
+	"maelraft/internal/testkit/testbuild"
 	"maelraft/kv"
 	"maelraft/raft"
 	"maelraft/raft/driver"

@@ -6,7 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"maelraft/internal/short"
+	"maelraft/internal/testkit/short"
 )
 
 func TestTransferRequest(t *testing.T) {

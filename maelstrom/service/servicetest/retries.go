@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"maelraft/internal/machinecheck"
+	"maelraft/internal/testkit/machinecheck"
 	"maelraft/maelstrom/internal/node"
 )
 

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"maelraft/internal/base/jsonl"
-	"maelraft/internal/machinecheck"
+	"maelraft/internal/testkit/machinecheck"
 	"maelraft/maelstrom/internal/node"
 	"maelraft/maelstrom/service"
 )

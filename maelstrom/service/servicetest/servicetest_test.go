@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"maelraft/internal/testseed"
+	"maelraft/internal/testkit/testseed"
 	"maelraft/maelstrom/service"
 	"maelraft/raft/session"
 )

@@ -14,8 +14,8 @@ import (
 	"slices"
 	"strings"
 
-	"maelraft/internal/jsontype"
-	"maelraft/internal/utf8json"
+	"maelraft/internal/base/jsontype"
+	"maelraft/internal/base/utf8json"
 )
 
 // The codec has the rules of encoding/json, by which stored logs are written, with these changes.

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"sync"
 
-	"maelraft/internal/jsontype"
+	"maelraft/internal/base/jsontype"
 )
 
 // The codec finds what JSON loses by decoding each value and comparing it with the

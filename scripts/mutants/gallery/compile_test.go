@@ -11,8 +11,8 @@ import (
 	"slices"
 	"testing"
 
-	"maelraft/internal/short"
-	"maelraft/internal/typecheck"
+	"maelraft/internal/testkit/short"
+	"maelraft/internal/testkit/typecheck"
 )
 
 // CI builds only a sample of the bugs, so a bug that does not compile would otherwise fail the run

@@ -160,7 +160,7 @@ func instrument(path string, conditions []condition) ([]byte, error) {
 		return nil, err
 	}
 	before := map[int]string{
-		int(file.Name.End() - file.FileStart): `; import "maelraft/internal/mutant"`,
+		int(file.Name.End() - file.FileStart): `; import "maelraft/internal/testkit/mutant"`,
 	}
 	for _, c := range conditions {
 		before[c.from] += fmt.Sprintf("mutant.Force(%d, %t, ", c.number, c.forced)

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"maelraft/internal/mutant"
+	"maelraft/internal/testkit/mutant"
 )
 
 // verdict is the fate of a mutant.

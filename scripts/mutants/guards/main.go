@@ -39,9 +39,9 @@ var judges = map[string][]string{
 	ownNode + "/proxy":   {ownNode + "/proxy", ownNode},
 	ownNode + "/request": {ownNode + "/proxy", ownNode},
 
-	"internal/durable":  {"internal/durable", "raft/wal"},
-	"internal/flock":    {"raft/wal"},
-	"internal/utf8json": {"internal/utf8json"},
+	"internal/base/durable":  {"internal/base/durable", "raft/wal"},
+	"internal/base/flock":    {"raft/wal"},
+	"internal/base/utf8json": {"internal/base/utf8json"},
 
 	checkers + "counters":  {checkers + "counters", workloads + "counter"},
 	checkers + "isolation": {checkers + "isolation", workloads + "txn"},

@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"maelraft/internal/mutant"
-	"maelraft/internal/short"
+	"maelraft/internal/testkit/mutant"
+	"maelraft/internal/testkit/short"
 )
 
 func TestListedSurvivorsExist(t *testing.T) {
@@ -79,13 +79,13 @@ sample box.clamp: n == 8
 
 // enterSample changes to a module that has the sample.
 func enterSample(t *testing.T) {
-	selector, err := os.ReadFile("../../../internal/mutant/mutant.go")
+	selector, err := os.ReadFile("../../../internal/testkit/mutant/mutant.go")
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Chdir(t.TempDir())
 	for path, text := range map[string]string{
-		"go.mod": "module maelraft\ngo 1.27\n", "internal/mutant/mutant.go": string(selector),
+		"go.mod": "module maelraft\ngo 1.27\n", "internal/testkit/mutant/mutant.go": string(selector),
 		"sample/sample.go": sample, "sample/sample_test.go": sampleTest,
 		survivorsDir + "/sample.txt": sampleList,
 	} {

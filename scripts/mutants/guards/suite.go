@@ -17,7 +17,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"maelraft/internal/mutant"
+	"maelraft/internal/testkit/mutant"
 )
 
 // suite has test binaries that contain all mutants.

@@ -8,7 +8,7 @@ import (
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/checker/isolation"
 	"maelraft/internal/bench/history"
-	"maelraft/internal/short"
+	"maelraft/internal/testkit/short"
 )
 
 // damage changes the outcome of a transaction, or the result of one of its reads.

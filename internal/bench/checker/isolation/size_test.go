@@ -11,7 +11,7 @@ import (
 
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/checker/isolation"
-	"maelraft/internal/short"
+	"maelraft/internal/testkit/short"
 )
 
 // sizes describes large histories. The first four resemble those of Maelstrom's generator. In the

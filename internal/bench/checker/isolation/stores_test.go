@@ -12,7 +12,7 @@ import (
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/checker/isolation"
 	"maelraft/internal/bench/history"
-	"maelraft/internal/short"
+	"maelraft/internal/testkit/short"
 )
 
 // store simulates a store that satisfies one consistency model and no stronger one. Each step picks

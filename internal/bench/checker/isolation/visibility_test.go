@@ -10,7 +10,7 @@ import (
 
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/checker/isolation"
-	"maelraft/internal/short"
+	"maelraft/internal/testkit/short"
 )
 
 // Each history violates the model that defines an anomaly, and no model that allows it. Elle

@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"maelraft/internal/bench/checker"
-	"maelraft/internal/testseed"
+	"maelraft/internal/testkit/testseed"
 )
 
 var histories = flag.Int("oracle-histories", 0,

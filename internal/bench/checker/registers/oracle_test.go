@@ -8,8 +8,8 @@ import (
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/checker/oracletest"
 	"maelraft/internal/bench/history"
-	"maelraft/internal/short"
-	"maelraft/internal/testseed"
+	"maelraft/internal/testkit/short"
+	"maelraft/internal/testkit/testseed"
 )
 
 // This file has the oracle of one register. A history is legal if its operations can be ordered so

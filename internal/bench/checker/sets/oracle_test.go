@@ -21,7 +21,7 @@ import (
 	"maelraft/internal/bench/checker/oracletest"
 	"maelraft/internal/bench/checker/sets"
 	"maelraft/internal/bench/history"
-	"maelraft/internal/short"
+	"maelraft/internal/testkit/short"
 )
 
 // oracle searches for an execution of the model that explains a run.

@@ -7,8 +7,8 @@ import (
 	"maps"
 	"sync"
 
+	"maelraft/internal/base/size"
 	"maelraft/internal/bench/cluster/protocol"
-	"maelraft/internal/size"
 )
 
 // maxReply is how many bytes a reply may have.

@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"maelraft/internal/base/jsonl"
+	"maelraft/internal/base/size"
 	"maelraft/internal/bench/cluster/protocol"
-	"maelraft/internal/size"
 )
 
 const (

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"maelraft/internal/bench/cluster/stderr"
-	"maelraft/internal/short"
+	"maelraft/internal/testkit/short"
 )
 
 func TestLinesEndAsInJava(t *testing.T) {

@@ -3,7 +3,7 @@ package stderr
 import (
 	"io"
 
-	"maelraft/internal/size"
+	"maelraft/internal/base/size"
 )
 
 // Log stores a node's stderr as it comes, and says in the log where anything is missing. It is not

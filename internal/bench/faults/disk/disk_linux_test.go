@@ -17,7 +17,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"maelraft/internal/bench/faults/faultplan"
-	"maelraft/internal/short"
+	"maelraft/internal/testkit/short"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

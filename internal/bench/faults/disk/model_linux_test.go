@@ -13,7 +13,7 @@ import (
 	"pgregory.net/rapid"
 
 	"maelraft/internal/bench/faults/faultplan"
-	"maelraft/internal/testseed"
+	"maelraft/internal/testkit/testseed"
 )
 
 // inode is the model of a file.

@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"maelraft/internal/short"
+	"maelraft/internal/testkit/short"
 )
 
 // running is a starter's process, after its init as n0 of two nodes.

@@ -12,8 +12,8 @@ import (
 	"maelraft/internal/bench/options"
 	"maelraft/internal/bench/run/inprocess"
 	"maelraft/internal/bench/series"
-	"maelraft/internal/short"
-	"maelraft/internal/testseed"
+	"maelraft/internal/testkit/short"
+	"maelraft/internal/testkit/testseed"
 )
 
 var killSeeds = flag.Uint64("kill-seeds", 4, "how many seeds the tests of final reads run")

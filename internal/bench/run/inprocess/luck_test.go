@@ -18,8 +18,8 @@ import (
 	"maelraft/internal/bench/run/inprocess"
 	"maelraft/internal/bench/series"
 	"maelraft/internal/bench/store"
-	"maelraft/internal/short"
-	"maelraft/internal/testseed"
+	"maelraft/internal/testkit/short"
+	"maelraft/internal/testkit/testseed"
 )
 
 var luckCount = flag.Uint64("unlucky", 30, "how many short or crashed tests to draw")

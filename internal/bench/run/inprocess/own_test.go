@@ -20,7 +20,7 @@ import (
 	"maelraft/internal/bench/run/inprocess"
 	"maelraft/internal/bench/series"
 	"maelraft/internal/bench/store"
-	"maelraft/internal/short"
+	"maelraft/internal/testkit/short"
 )
 
 var (

@@ -20,8 +20,8 @@ import (
 	"maelraft/internal/bench/series"
 	"maelraft/internal/bench/store"
 	"maelraft/internal/bench/summary"
-	"maelraft/internal/short"
-	"maelraft/internal/testseed"
+	"maelraft/internal/testkit/short"
+	"maelraft/internal/testkit/testseed"
 )
 
 var (

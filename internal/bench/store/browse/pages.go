@@ -8,7 +8,7 @@ import (
 	"sync"
 
 	"maelraft/internal/base/printable"
-	"maelraft/internal/size"
+	"maelraft/internal/base/size"
 )
 
 //go:embed pages.html

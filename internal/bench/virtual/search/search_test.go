@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"maelraft/internal/bench/virtual"
-	"maelraft/internal/short"
+	"maelraft/internal/testkit/short"
 	"maelraft/scripts/python"
 )
 

@@ -14,7 +14,7 @@ import (
 	"maelraft/internal/bench/cluster/load"
 	"maelraft/internal/bench/workload"
 	"maelraft/internal/bench/workload/benchtest"
-	"maelraft/internal/short"
+	"maelraft/internal/testkit/short"
 )
 
 // node forwards new messages at once, and periodically resends all its messages.

@@ -15,7 +15,7 @@ import (
 	"maelraft/internal/bench/workload"
 	"maelraft/internal/bench/workload/benchtest"
 	"maelraft/internal/bench/workload/counter"
-	"maelraft/internal/short"
+	"maelraft/internal/testkit/short"
 )
 
 // gossiper is a CRDT counter. It counts its own increments and decrements separately, and

@@ -12,7 +12,7 @@ import (
 	"maelraft/internal/bench/cluster/load"
 	"maelraft/internal/bench/workload"
 	"maelraft/internal/bench/workload/benchtest"
-	"maelraft/internal/short"
+	"maelraft/internal/testkit/short"
 )
 
 // node keeps a set on disk and periodically sends it to its peers.

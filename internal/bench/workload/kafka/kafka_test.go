@@ -15,7 +15,7 @@ import (
 	"maelraft/internal/bench/workload"
 	"maelraft/internal/bench/workload/benchtest"
 	"maelraft/internal/bench/workload/kafka"
-	"maelraft/internal/short"
+	"maelraft/internal/testkit/short"
 )
 
 func create([]string) workload.Workload {

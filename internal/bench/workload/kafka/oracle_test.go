@@ -25,8 +25,8 @@ import (
 	"maelraft/internal/bench/checker/oracletest"
 	"maelraft/internal/bench/history"
 	"maelraft/internal/bench/workload/kafka"
-	"maelraft/internal/short"
-	"maelraft/internal/testseed"
+	"maelraft/internal/testkit/short"
+	"maelraft/internal/testkit/testseed"
 )
 
 func TestOracle(t *testing.T) {

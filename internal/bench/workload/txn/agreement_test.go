@@ -10,7 +10,7 @@ import (
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/checker/isolation"
 	"maelraft/internal/bench/checker/oracletest"
-	"maelraft/internal/short"
+	"maelraft/internal/testkit/short"
 )
 
 func TestOracleOfLists(t *testing.T) { compareWithOracle(t, "Lists", false) }

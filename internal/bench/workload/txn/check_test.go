@@ -14,7 +14,7 @@ import (
 	"maelraft/internal/bench/workload"
 	"maelraft/internal/bench/workload/benchtest"
 	"maelraft/internal/bench/workload/txn"
-	"maelraft/internal/short"
+	"maelraft/internal/testkit/short"
 )
 
 // A reply must repeat the request, with the results of the reads. Maelstrom accepts any reply

@@ -11,7 +11,7 @@ import (
 	"maelraft/internal/bench/workload"
 	"maelraft/internal/bench/workload/benchtest"
 	"maelraft/internal/bench/workload/txn"
-	"maelraft/internal/short"
+	"maelraft/internal/testkit/short"
 )
 
 func options(seed uint64, operations int, gap time.Duration) load.Options {

@@ -13,7 +13,7 @@ import (
 	"maelraft/internal/bench/workload"
 	"maelraft/internal/bench/workload/benchtest"
 	"maelraft/internal/bench/workload/uniqueids"
-	"maelraft/internal/short"
+	"maelraft/internal/testkit/short"
 )
 
 // maker builds an id from the node's name and the number of ids since the node started.

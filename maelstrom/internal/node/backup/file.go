@@ -9,8 +9,8 @@ import (
 	"path/filepath"
 	"syscall"
 
-	"maelraft/internal/durable"
-	"maelraft/internal/flock"
+	"maelraft/internal/base/durable"
+	"maelraft/internal/base/flock"
 )
 
 // partialSuffix marks a backup that is still being written. The name is always the same, so the

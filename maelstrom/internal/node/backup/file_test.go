@@ -9,7 +9,7 @@ import (
 	"syscall"
 	"testing"
 
-	"maelraft/internal/durable"
+	"maelraft/internal/base/durable"
 )
 
 // faultyFile fails its call with a given number, and with damages set writes wrong bytes.

@@ -16,7 +16,7 @@ import (
 	"strings"
 	"time"
 
-	"maelraft/internal/size"
+	"maelraft/internal/base/size"
 )
 
 const (

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"maelraft/internal/base/printable"
-	"maelraft/internal/size"
+	"maelraft/internal/base/size"
 )
 
 // progressInterval is the time between two updates of a progress line.

@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"testing"
 
-	"maelraft/internal/simfs"
+	"maelraft/internal/testkit/simfs"
 	"maelraft/raft"
 	"maelraft/raft/wal"
 )

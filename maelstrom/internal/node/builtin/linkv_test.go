@@ -10,7 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"maelraft/internal/base/jsonl"
-	"maelraft/internal/testseed"
+	"maelraft/internal/testkit/testseed"
 	"maelraft/kv"
 	"maelraft/maelstrom/service"
 	"maelraft/raft"

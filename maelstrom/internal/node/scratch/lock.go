@@ -6,8 +6,8 @@ import (
 	"os"
 	"time"
 
+	"maelraft/internal/base/flock"
 	"maelraft/internal/base/testdir"
-	"maelraft/internal/flock"
 	"maelraft/raft/wal"
 )
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"maelraft/internal/base/printable"
-	"maelraft/internal/size"
+	"maelraft/internal/base/size"
 	"maelraft/maelstrom/internal/backend"
 )
 

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"maelraft/internal/base/printable"
-	"maelraft/internal/size"
+	"maelraft/internal/base/size"
 	"maelraft/maelstrom/internal/backend"
 )
 

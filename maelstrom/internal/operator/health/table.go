@@ -10,8 +10,8 @@ import (
 	"strings"
 
 	"maelraft/internal/base/printable"
+	"maelraft/internal/base/size"
 	"maelraft/internal/base/sockets"
-	"maelraft/internal/size"
 	"maelraft/maelstrom/internal/backend"
 )
 

@@ -7,8 +7,8 @@ import (
 
 	official "github.com/jepsen-io/maelstrom/demo/go"
 
+	"maelraft/internal/base/canonical"
 	"maelraft/internal/base/jsonl"
-	"maelraft/internal/canonical"
 	"maelraft/maelstrom/internal/backend"
 )
 

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"maelraft/internal/canonical"
+	"maelraft/internal/base/canonical"
 	"maelraft/kv"
 	"maelraft/maelstrom/internal/backend"
 )

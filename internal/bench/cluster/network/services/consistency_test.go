@@ -11,7 +11,7 @@ import (
 	"github.com/anishathalye/porcupine"
 
 	"maelraft/internal/bench/cluster/network/services"
-	"maelraft/internal/short"
+	"maelraft/internal/testkit/short"
 )
 
 // call is a request in flight. It takes effect at some point between its invocation and its return.

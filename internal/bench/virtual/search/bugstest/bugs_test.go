@@ -7,7 +7,7 @@ import (
 
 	"maelraft/internal/bench/virtual"
 	"maelraft/internal/bench/virtual/search"
-	"maelraft/internal/short"
+	"maelraft/internal/testkit/short"
 	"maelraft/scripts/python"
 )
 

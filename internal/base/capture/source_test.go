@@ -4,7 +4,7 @@ import (
 	"io"
 	"testing"
 
-	"maelraft/internal/capture"
+	"maelraft/internal/base/capture"
 	"maelraft/kv"
 	"maelraft/raft/session"
 )

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"unicode/utf8"
 
-	"maelraft/internal/utf8json"
+	"maelraft/internal/base/utf8json"
 )
 
 // hexed has a text that is always UTF-8, and verbatim has the text of its bytes.

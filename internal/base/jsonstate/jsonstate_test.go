@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"maelraft/internal/jsonstate"
+	"maelraft/internal/base/jsonstate"
 )
 
 type (

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"sync"
 
-	"maelraft/internal/optional"
+	"maelraft/internal/base/optional"
 )
 
 // The methods that package json honors. It calls the first of each list that a type has.

@@ -6,7 +6,7 @@ import (
 	"errors"
 	"fmt"
 
-	"maelraft/internal/capture"
+	"maelraft/internal/base/capture"
 )
 
 // retries is how often a call is repeated to see whether its result varies. The order of a Go map

@@ -18,7 +18,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"maelraft/internal/optional"
+	"maelraft/internal/base/optional"
 )
 
 // Capturer is driver.Capturer.

@@ -12,9 +12,9 @@ import (
 	"testing"
 	"time"
 
-	"maelraft/internal/jsonstate"
-	"maelraft/internal/short"
-	"maelraft/internal/testseed"
+	"maelraft/internal/base/jsonstate"
+	"maelraft/internal/testkit/short"
+	"maelraft/internal/testkit/testseed"
 )
 
 // Each type is refused, or each of its values fails the snapshot, or comes back and behaves alike.

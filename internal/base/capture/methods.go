@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"reflect"
 
-	"maelraft/internal/jsonstate"
-	"maelraft/internal/jsontype"
-	"maelraft/internal/optional"
+	"maelraft/internal/base/jsonstate"
+	"maelraft/internal/base/jsontype"
+	"maelraft/internal/base/optional"
 )
 
 // This file decides from the type of a machine how its state is stored.

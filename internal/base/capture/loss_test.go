@@ -10,7 +10,7 @@ import (
 	"sync"
 	"testing"
 
-	"maelraft/internal/capture"
+	"maelraft/internal/base/capture"
 	"maelraft/kv"
 )
 

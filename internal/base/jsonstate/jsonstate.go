@@ -14,8 +14,8 @@ import (
 	"slices"
 	"sync"
 
-	"maelraft/internal/jsontype"
-	"maelraft/internal/utf8json"
+	"maelraft/internal/base/jsontype"
+	"maelraft/internal/base/utf8json"
 )
 
 // State is the state of one machine. Its methods may be called only where those of the machine may.

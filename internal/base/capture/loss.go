@@ -11,8 +11,8 @@ import (
 	"strings"
 	"sync/atomic"
 
-	"maelraft/internal/jsontype"
-	"maelraft/internal/optional"
+	"maelraft/internal/base/jsontype"
+	"maelraft/internal/base/optional"
 )
 
 // A snapshot replaces the log, so what it leaves out is lost. Two rules apply to a machine with its

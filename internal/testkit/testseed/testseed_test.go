@@ -26,7 +26,7 @@ func TestGet(t *testing.T) {
 
 	t.Setenv(variable, "42")
 	r := &recorder{TB: t}
-	const want = "repeat: MAELRAFT_TEST_SEED=42 go test maelraft/internal/testseed -run '^TestGet$'"
+	const want = "repeat: MAELRAFT_TEST_SEED=42 go test maelraft/internal/testkit/testseed -run '^TestGet$'"
 	if seed := Get(r); seed != 42 || strings.Replace(r.output, " -short", "", 1) != want {
 		t.Errorf("got %d and %q, want 42 and %q", seed, r.output, want)
 	}

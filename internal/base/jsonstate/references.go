@@ -7,8 +7,8 @@ import (
 	"reflect"
 	"slices"
 
-	"maelraft/internal/jsontype"
-	"maelraft/internal/plain"
+	"maelraft/internal/base/jsontype"
+	"maelraft/internal/base/plain"
 )
 
 // JSON has no references. What a state reaches in two ways would come back as two copies, and a

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"testing"
 
-	"maelraft/internal/jsonstate"
+	"maelraft/internal/base/jsonstate"
 )
 
 // BenchmarkState compares the library with the methods that a user would write.

@@ -16,7 +16,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"maelraft/internal/capture"
+	"maelraft/internal/base/capture"
 	"maelraft/raft/session"
 )
 
