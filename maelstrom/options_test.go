@@ -7,7 +7,6 @@ import (
 	"maelraft/kv"
 	"maelraft/maelstrom/internal/operator"
 	"maelraft/raft"
-	"maelraft/raft/core"
 	"maelraft/raft/session"
 )
 
@@ -28,9 +27,9 @@ func TestLargestSnapshotIsAccepted(t *testing.T) {
 	for size, ok := range map[int64]bool{kv.MaxBytes + remembered: true, 1 << 40: false} {
 		n, err := raft.New(Options{}.raftSettings("n1", []raft.NodeID{"n1", "n2"}), raft.Saved{}, 0)
 		must(t, err)
-		err = n.Step(0, raft.Message{Message: core.Message{From: "n2", To: "n1", Term: 1, Body: raft.InstallSnapshot{
+		err = n.Step(0, raft.Message{From: "n2", To: "n1", Term: 1, Body: raft.InstallSnapshot{
 			Index: 5, Term: 1, Size: int(size), Data: []byte("x"), Config: raft.Configuration{Voters: []raft.NodeID{"n1", "n2"}},
-		}}})
+		}})
 		if (err == nil) != ok {
 			t.Errorf("%d bytes: %v", size, err)
 		}

@@ -27,7 +27,7 @@ func BenchmarkRestart(b *testing.B) {
 	const total, batch, keys = 1_000_000, 64, 1000
 	for name, every := range map[string]int{"snapshots=default": 0, "snapshots=none": -1} {
 		b.Run(name, func(b *testing.B) {
-			a := app{Options: Options{DataDir: b.TempDir()}, isLinKV: true}
+			a := app{DataDir: b.TempDir(), isLinKV: true}
 			n := a.startSingle(b, every, false)
 			for i := 0; i < total; i += batch {
 				for id := i + 1; id <= i+batch; id++ {

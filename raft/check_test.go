@@ -36,7 +36,7 @@ func TestInvalidMessagesAreRefused(t *testing.T) {
 		})
 	}
 	c.inject("n3", "n2", 1, TimeoutNow{}) // TimeoutNow from a node that is not the leader
-	sending := &outgoing{Snapshot: Snapshot{Index: 2}}
+	sending := &outgoing{Index: 2}
 	c.nodes["n1"].r.snapshots.outgoing["n3"] = sending
 	if c.inject("n3", "n1", 1, ChunkReply{Index: 2, Received: -1}); sending.received < 0 {
 		t.Error("the leader accepted a negative snapshot offset")

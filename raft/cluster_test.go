@@ -151,7 +151,7 @@ func (c *cluster) send(m Message) {
 func (c *cluster) inject(from, to NodeID, term Term, body any) {
 	c.Helper()
 	c.do(to, func(n *Node) {
-		m := Message{Message: core.Message{From: from, To: to, Term: term, Body: body}, EarlyCommit: true}
+		m := Message{From: from, To: to, Term: term, Body: body, EarlyCommit: true}
 		if err := n.Step(c.now, m); err != nil {
 			c.Error(err)
 		}

@@ -14,7 +14,7 @@ import (
 func committedLog() Saved {
 	members := []NodeID{"n1", "n2", "n3"}
 	return Saved{
-		HardState: HardState{Term: 2}, Members: members, LeaseFree: true, Commit: 5,
+		Term: 2, Members: members, LeaseFree: true, Commit: 5,
 		Snapshot: Snapshot{Index: 3, Term: 2, Config: Configuration{Voters: members}},
 		Entries:  []Entry{{Index: 4, Term: 2}, {Index: 5, Term: 2}, {Index: 6, Term: 2}},
 	}
@@ -32,7 +32,7 @@ func restartedNode(t *testing.T, saved Saved) *Node {
 }
 
 func stepFromN3(n *Node, term Term, body any) error {
-	return n.Step(0, Message{Message: core.Message{From: "n3", To: "n2", Term: term, Body: body}})
+	return n.Step(0, Message{From: "n3", To: "n2", Term: term, Body: body})
 }
 
 func appendAfter(prev Index, prevTerm Term, terms ...Term) core.AppendRequest {

@@ -89,14 +89,14 @@ func TestEarlyCommitAfterTheSync(t *testing.T) {
 	i := c.nodes["n2"].Status().Last + 1
 	e := Entry{Index: i, Term: 1, Command: []byte("x"), Request: core.RequestID{Node: "n2", Seq: 1}}
 	c.do("n2", func(n *Node) {
-		_ = n.Step(c.now, Message{Message: core.Message{
+		_ = n.Step(c.now, Message{
 			From: "n1", To: "n2", Term: 1,
-			Body: core.AppendRequest{PrevIndex: i - 1, PrevTerm: 1, Entries: []Entry{e}},
-		}, EarlyCommit: true})
-		_ = n.Step(c.now, Message{Message: core.Message{
+			Body: core.AppendRequest{PrevIndex: i - 1, PrevTerm: 1, Entries: []Entry{e}}, EarlyCommit: true,
+		})
+		_ = n.Step(c.now, Message{
 			From: "n3", To: "n2", Term: 1,
 			Body: core.AppendReply{Success: true, Match: i},
-		}})
+		})
 		if n.Status().Commit == i {
 			t.Error("the entry is committed before the sync")
 		}
@@ -110,10 +110,10 @@ func TestEarlyCommitAfterTheSync(t *testing.T) {
 func TestOldAcknowledgement(t *testing.T) {
 	c := newCluster(t, 5, 5, Settings{})
 	c.do("n2", func(n *Node) {
-		_ = n.Step(c.now, Message{Message: core.Message{
+		_ = n.Step(c.now, Message{
 			From: "n5", To: "n2", Term: 0,
 			Body: core.AppendReply{Success: true, Match: 100},
-		}})
+		})
 	})
 	if c.nodes["n2"].r.earlyCommit.match["n5"] == 100 {
 		t.Error("the stale acknowledgement was counted")

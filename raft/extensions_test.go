@@ -50,7 +50,7 @@ func TestRejectionIsNeverSuppressed(t *testing.T) {
 	c := newCluster(t, 3, 3, Settings{})
 	for _, request := range []core.AppendRequest{{}, {PrevIndex: 99, PrevTerm: 1}} {
 		c.do("n2", func(n *Node) {
-			_ = n.Step(c.now, Message{Message: core.Message{From: "n1", To: "n2", Term: 1, Body: request}, Quiet: true})
+			_ = n.Step(c.now, Message{From: "n1", To: "n2", Term: 1, Body: request, Quiet: true})
 		})
 	}
 	if m := last[core.AppendReply](c, "n2"); m.PrevIndex != 99 || m.Success {
@@ -183,7 +183,7 @@ func TestTiming(t *testing.T) {
 	c.setRoundTrip("n1", 2*delay, 0)
 	for i := range 100 { // these messages were delayed by a process pause
 		late := Stamp{SentAt: 1, Echo: r.Now - 3*time.Second}
-		r.observe(&Message{Message: core.Message{From: c.ids[1+i%2], Term: 1}, Stamp: late})
+		r.observe(&Message{From: c.ids[1+i%2], Term: 1, Stamp: late})
 		r.Now += time.Millisecond
 	}
 	if r.ElectionTimeout > 2*DefaultMinElectionTimeout {

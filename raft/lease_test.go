@@ -95,7 +95,7 @@ func TestLeaseMarker(t *testing.T) {
 // A storage that does not record the marker counts as marked, unless it has never seen a leader.
 func TestStorageWithoutLeaseMarker(t *testing.T) {
 	for term, want := range map[Term]bool{0: false, 1: true} {
-		saved := Saved{HardState: HardState{Term: term}}
+		saved := Saved{Term: term}
 		n, err := New(Settings{ID: "a", Members: []NodeID{"a"}}, saved, 0)
 		if err != nil {
 			t.Fatal(err)

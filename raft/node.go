@@ -88,7 +88,7 @@ func (n *Node) Step(now time.Duration, m Message) error {
 		return nil
 	}
 	if far := n.r.Term + maxJump; m.Term > far { // only raise the term, by at most maxJump
-		m = Message{Message: core.Message{From: m.From, To: m.To, Term: far, Body: core.StaleReply{}}}
+		m = Message{From: m.From, To: m.To, Term: far, Body: core.StaleReply{}}
 	}
 	if err := n.r.check(&m); err != nil {
 		return err

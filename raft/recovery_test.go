@@ -415,7 +415,7 @@ func TestFirstElectionAwaitsAllVoters(t *testing.T) {
 	s.receiveIn(2, "n1", core.AppendRequest{Entries: []Entry{{Index: 1, Term: 2}}})
 	s.wantState("with an entry", 2, "")
 
-	s = soloFrom(t, Settings{}, Saved{HardState: HardState{Term: 1}})
+	s = soloFrom(t, Settings{}, Saved{Term: 1})
 	s.wantState("after a restart with FirstStart", 1, "")
 	s.settings.Start, s.disk.HardState = UnknownStart, HardState{}
 	s.restart()

@@ -5,7 +5,6 @@ import (
 	"testing"
 	"time"
 
-	"maelraft/raft/core"
 	"maelraft/raft/internal/pace"
 )
 
@@ -222,7 +221,7 @@ func TestFailoverBesideSlowFollower(t *testing.T) {
 	c.run(DefaultMinElectionTimeout + delay)
 	for _, id := range c.ids[2:] { // a message from n2 arrives before any pre-vote has ended
 		late := Stamp{SentAt: c.now - time.Second, Echo: c.now - 2*time.Second}
-		c.nodes[id].r.observe(&Message{Message: core.Message{From: "n2", Term: 1}, Stamp: late})
+		c.nodes[id].r.observe(&Message{From: "n2", Term: 1, Stamp: late})
 	}
 	took := c.until("another node leads", func() bool { return c.leader("n1") != "" })
 	if took > DefaultMinElectionTimeout+2*oneTrip {

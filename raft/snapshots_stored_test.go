@@ -120,7 +120,7 @@ func TestMaxStateBytes(t *testing.T) {
 			}
 			chunk := part(0, "a")
 			chunk.Size = int(size)
-			err := n.Step(0, Message{Message: core.Message{From: "n1", To: "n3", Term: 1, Body: chunk}})
+			err := n.Step(0, Message{From: "n1", To: "n3", Term: 1, Body: chunk})
 			if (err == nil) != (size == c.limit) {
 				t.Errorf("%+v: %d bytes: %v", c, size, err)
 			}

@@ -50,7 +50,7 @@ func newSolo(t *testing.T, id NodeID, config string, settings Settings, log ...E
 	settings.ID, settings.Members, settings.Start = id, g.Voters, FirstStart
 	s := &solo{T: t, settings: settings, now: time.Millisecond, outcomes: map[Ticket]error{}}
 	s.disk = Saved{
-		HardState: HardState{Term: 1}, LeaseFree: true,
+		Term: 1, LeaseFree: true,
 		Snapshot: Snapshot{Index: 1, Term: 1, Config: *g}, Entries: log,
 	}
 	s.restart()

@@ -167,7 +167,7 @@ func TestFirstRoundTripCorrectsTheWaitAfterAVote(t *testing.T) {
 	r, votedAt := c.nodes["n3"].r, c.now
 	measure := func(trip time.Duration) {
 		stamp := Stamp{SentAt: 1, Echo: r.Now - trip}
-		r.observe(&Message{Message: core.Message{From: "n2"}, Stamp: stamp})
+		r.observe(&Message{From: "n2", Stamp: stamp})
 	}
 	c.cut[[2]NodeID{"n2", "n3"}] = true
 	c.run(time.Second)

@@ -130,12 +130,12 @@ func TestTwoWitnessesFromEarlierRelease(t *testing.T) {
 	old := Configuration{Index: 1, Voters: c.ids, Witnesses: c.ids[3:]}
 	for i, id := range c.ids {
 		saved := Saved{
-			HardState: HardState{Term: 1}, Lives: 1, LeaseFree: true,
+			Term: 1, Lives: 1, LeaseFree: true,
 			Snapshot: Snapshot{Index: 1, Term: 1, Config: old},
 		}
 		if i%2 == 0 {
 			saved = Saved{
-				HardState: HardState{Term: 1}, Lives: 1, LeaseFree: true,
+				Term: 1, Lives: 1, LeaseFree: true,
 				Entries: []Entry{{Index: 1, Term: 1, Config: &old}},
 			}
 		}

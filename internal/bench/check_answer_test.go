@@ -17,7 +17,7 @@ func lastScreenOfCheck(t *testing.T, files ...string) string {
 	out := &struct {
 		bytes.Buffer
 		printable.Screen
-	}{Screen: printable.Screen{Columns: 80, Rows: 24}}
+	}{Columns: 80, Rows: 24}
 	if _, err := Check(t.Context(), CheckOptions{Files: files}, out); err != nil {
 		t.Fatal(err)
 	}

@@ -15,7 +15,7 @@ import (
 func TestCoverageFitsTheScreen(t *testing.T) {
 	o := search.Outcome{
 		Clusters: 2000, Actions: 1_000_000, Served: 20_000,
-		Events: search.Events{Elections: 10_000, Commits: 20_000},
+		Elections: 10_000, Commits: 20_000,
 	}
 	o.Unserved = figures.Unserved{
 		Count: 9000, Of: 29_000, Errors: []figures.ErrorCount{{Code: 11, Count: 8000}},

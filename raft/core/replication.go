@@ -41,7 +41,7 @@ func (c *Core) addPeers() {
 	}
 	for _, id := range c.Config.Members() {
 		if id != c.ID && c.Progress(id) == nil {
-			p := &Progress{ID: id, Next: c.Log.Last() + 1, Flow: Flow{HeardAt: c.Now}}
+			p := &Progress{ID: id, Next: c.Log.Last() + 1, HeardAt: c.Now}
 			c.SendSoon(p) // "Upon election: send initial empty AppendEntries"; ours has the no-op
 			l.Peers = append(l.Peers, p)
 		}

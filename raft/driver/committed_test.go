@@ -21,7 +21,7 @@ func followerWithCommit(t *testing.T, s driver.Storage) *driver.Driver[int, int]
 // commitNoOp delivers the first entry of a leader whose log was empty.
 func commitNoOp(d *driver.Driver[int, int], leader raft.NodeID, term raft.Term) {
 	body := core.AppendRequest{Entries: []raft.Entry{{Index: 1, Term: term}}, Commit: 1}
-	d.Receive(raft.Message{Message: core.Message{From: leader, To: "a", Term: term, Body: body}})
+	d.Receive(raft.Message{From: leader, To: "a", Term: term, Body: body})
 	synctest.Wait()
 }
 

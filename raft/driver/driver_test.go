@@ -456,7 +456,7 @@ func TestBlockedFollowerHandlesMessagesFirst(t *testing.T) {
 		})
 		for i := range raft.Index(400) { // the leader writes every 50 ms, and each sync takes a second
 			m := core.AppendRequest{PrevIndex: i, PrevTerm: raft.Term(min(i, 1)), Entries: []raft.Entry{{Index: i + 1, Term: 1}}}
-			d.Receive(raft.Message{Message: core.Message{From: "b", To: "a", Term: 1, Body: m}})
+			d.Receive(raft.Message{From: "b", To: "a", Term: 1, Body: m})
 			time.Sleep(50 * time.Millisecond)
 		}
 		if asked.Load() > 0 || d.Status().Leader != "b" {

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"maelraft/raft"
-	"maelraft/raft/core"
 	"maelraft/raft/driver"
 )
 
@@ -104,7 +103,7 @@ func (p *program) stop() {
 }
 
 func fromPeer(body any) raft.Message {
-	return raft.Message{Message: core.Message{From: "b", To: "a", Term: 1, Body: body}}
+	return raft.Message{From: "b", To: "a", Term: 1, Body: body}
 }
 
 type hookedMachine struct {

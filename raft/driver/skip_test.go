@@ -128,7 +128,7 @@ func TestReplayCallsSkipAfterTheUndo(t *testing.T) {
 	}{
 		"Skip succeeds": {skipping{}, 103, nil},
 		"Skip panics":   {skipping{panics: true}, 3, nil},
-		"Restore fails": {skipping{halfway: halfway{restoreErr: errFive}}, 6, driver.ErrRestore},
+		"Restore fails": {skipping{restoreErr: errFive}, 6, driver.ErrRestore},
 	} {
 		entries := committing(0, 1, 5, 2).Entries
 		err := driver.Replay(&c.machine, driver.Codec[int]{}, entries, []raft.Index{2}, quiet)

@@ -13,7 +13,7 @@ type settled struct{ *Cluster[int, int] }
 
 // says checks a message as if a node had sent it.
 func (c settled) says(from, to raft.NodeID, body any, edits ...func(*raft.Message)) {
-	m := raft.Message{Message: core.Message{From: from, To: to, Term: 1, Body: body}}
+	m := raft.Message{From: from, To: to, Term: 1, Body: body}
 	for _, edit := range edits {
 		edit(&m)
 	}

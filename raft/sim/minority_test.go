@@ -48,7 +48,7 @@ func judge(seed uint64, c condition) (v verdict) {
 			v.checkService(t, twin)
 		}
 	}
-	if violation := (*sim.Violation)(nil); errors.As(err, &violation) {
+	if violation, ok := errors.AsType[*sim.Violation](err); ok {
 		v.findings = append(v.findings, finding{violation.Rule, violation.Detail})
 	}
 	return v

@@ -88,7 +88,7 @@ func TestDiskTears(t *testing.T) {
 	kept := map[int]bool{}
 	for seed := range uint64(100) {
 		no := func() bool { return false }
-		d := &disk{Hazards: Hazards{Rand: rand.New(rand.NewPCG(seed, 0)), Crash: no, SyncFails: no}}
+		d := &disk{Rand: rand.New(rand.NewPCG(seed, 0)), Crash: no, SyncFails: no}
 		entries := make([]raft.Entry, 6)
 		for i := range entries {
 			entries[i] = raft.Entry{Index: raft.Index(i + 1), Term: 1}

@@ -37,7 +37,7 @@ func TestStampIsRoundedDownButNotToZero(t *testing.T) {
 		{math.MinInt64, math.MinInt64 / 1000},
 	} {
 		n, want := c.nanoseconds, c.microseconds
-		m := raft.Message{Message: core.Message{Body: core.StaleReply{}}}
+		m := raft.Message{Body: core.StaleReply{}}
 		m.Stamp = raft.Stamp{SentAt: n, Echo: n, RoundTrip: raft.RoundTrip{Mean: n, Deviation: n}}
 		text, _ := AppendBody(nil, m, JSONCommands)
 		got, err := ParseBody(text)

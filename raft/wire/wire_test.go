@@ -62,7 +62,7 @@ func sampleMessages() (messages []raft.Message) {
 			Recovering: true, NonVoter: true, Seq: 124,
 		},
 	} {
-		m := raft.Message{Message: core.Message{Term: 1, Body: body}}
+		m := raft.Message{Term: 1, Body: body}
 		m.Stamp = sampleStamp
 		m.Promise, m.Told = raft.Promise{SentAt: 1, For: 2}, 3
 		m.EarlyCommit, m.Quiet, m.Wanted = true, true, true
@@ -74,7 +74,7 @@ func sampleMessages() (messages []raft.Message) {
 		raft.ProposeRequest{},
 		raft.InstallSnapshot{},
 	} {
-		messages = append(messages, raft.Message{Message: core.Message{Term: 1, Body: body}})
+		messages = append(messages, raft.Message{Term: 1, Body: body})
 	}
 	return messages
 }
@@ -162,14 +162,14 @@ func TestBinaryCommandsSurviveARoundTrip(t *testing.T) {
 			core.AppendRequest{Entries: []raft.Entry{{Index: 1, Term: 1, Request: id, Command: command}}},
 			raft.ProposeRequest{Commands: []raft.Command{{Seq: 1, Command: command}}},
 		} {
-			checkRoundTrip(t, raft.Message{Message: core.Message{From: "n1", To: "n2", Body: body}})
+			checkRoundTrip(t, raft.Message{From: "n1", To: "n2", Body: body})
 		}
 	}
 }
 
 func TestMarshalRejectsUnknownBody(t *testing.T) {
 	for _, body := range []any{nil, "text", &core.VoteReply{}} {
-		if _, err := Marshal(raft.Message{Message: core.Message{Body: body}}); err == nil {
+		if _, err := Marshal(raft.Message{Body: body}); err == nil {
 			t.Errorf("%T was encoded", body)
 		}
 	}

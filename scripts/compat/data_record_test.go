@@ -50,7 +50,7 @@ type recorder struct {
 // that both have to be replicated after the upgrade.
 func recordFixture(t *testing.T, binary, path string, ids []string) {
 	dir, cluster := t.TempDir(), len(ids) > 1
-	r := recorder{dataManifest: dataManifest{Nodes: ids, InitialVoters: 3, Values: map[string]string{}}}
+	r := recorder{Nodes: ids, InitialVoters: 3, Values: map[string]string{}}
 	r.dataCluster = startDataCluster(t, ids, 0, func(id string, in io.Reader, out io.Writer) error {
 		every := map[string]int{"n1": 70, "n2": 60, "n3": 50, "n4": 50, "n5": 50}[id]
 		cmd := exec.Command(binary, "node", "--data-dir", filepath.Join(dir, id),

@@ -78,7 +78,7 @@ func RunArgs(parser *kong.Kong, args []string) {
 		err = refuseEmpty(command)
 	}
 	if err != nil {
-		if parse := (*kong.ParseError)(nil); errors.As(err, &parse) {
+		if parse, ok := errors.AsType[*kong.ParseError](err); ok {
 			command = parse.Context
 		}
 		err = BadArguments(explain(parser.Model, args, err))

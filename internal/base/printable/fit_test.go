@@ -116,7 +116,7 @@ func TestStatusLineTakesOneRow(t *testing.T) {
 		"5 s, 100 operations, 3 in flight": "\r5 s, 100 operations",
 		strings.Repeat("益", 20):            "\r" + strings.Repeat("益", 13),
 	} {
-		terminal := &fakeTerminal{Screen: Screen{Columns: 30, Rows: 24}}
+		terminal := &fakeTerminal{Columns: 30, Rows: 24}
 		var line StatusLine
 		if line.Show(terminal, text); terminal.String() != want {
 			t.Errorf("got %q, want %q", terminal.String(), want)

@@ -12,10 +12,11 @@ const statTail = " T 5 6 7 0 -1 4194304 84 0 0 0 1 2 3 4 20 0 9 0 1234 2564096 1
 func FuzzParseStat(f *testing.F) {
 	f.Add("node")
 	f.Add("a) R 1 (b\n")
-	want := stat{threads: 9, started: 1234, entry: entry{
+	want := stat{
+		threads: 9, started: 1234,
 		pid: 42, parent: 5, group: 6, state: stopped,
 		cpu: 10 * tick, memory: 11 * int64(os.Getpagesize()),
-	}}
+	}
 	f.Fuzz(func(t *testing.T, name string) {
 		parseStat(name)
 		if got := parseStat("42 (" + name + ")" + statTail); !reflect.DeepEqual(got, want) {

@@ -63,7 +63,7 @@ func TestDirectFailsLikePackageNet(t *testing.T) {
 			fault(ours, theirs)
 			for i, call := range []func([]byte) (int, error){ours.Read, ours.Write} {
 				_, err := call(make([]byte, 1))
-				if op := (*net.OpError)(nil); errors.As(err, &op) {
+				if op, ok := errors.AsType[*net.OpError](err); ok {
 					texts[i] = op.Op + ": " + op.Err.Error()
 				}
 			}

@@ -159,7 +159,7 @@ func explain(err error) error {
 
 // remoteAlert returns the TLS alert with which the other end has ended a connection, or nil.
 func remoteAlert(err error) error {
-	if op := (*net.OpError)(nil); errors.As(err, &op) && op.Op == "remote error" {
+	if op, ok := errors.AsType[*net.OpError](err); ok && op.Op == "remote error" {
 		return op.Err
 	}
 	return nil

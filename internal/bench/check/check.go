@@ -101,8 +101,7 @@ func (s Source) Check(ctx context.Context, opts Options) (Result, error) {
 		return Result{}, err
 	}
 	h, rules := in.history, conventionsOf(in.history)
-	r := Result{File: s.file, Tool: rules.tool}
-	r.Quirks = opts.MaelstromQuirks
+	r := Result{File: s.file, Tool: rules.tool, Quirks: opts.MaelstromQuirks}
 	if s.run != nil && s.run.Quirks {
 		r.Quirks = true
 		h.Remarks = append(h.Remarks,

@@ -66,7 +66,7 @@ func TestFindingsShowValuesWithoutEscapes(t *testing.T) {
 		{"read", "[0,null]", "[0," + value + "]"},
 		{"read", "null", "[" + value + "]"},
 	} {
-		g := generator{shape: shape{edn: true}}
+		g := generator{edn: true}
 		if c.answer == "["+value+"]" {
 			g.event(0, "invoke", "broadcast", "1")
 			g.event(0, "ok", "broadcast", "1")

@@ -49,7 +49,7 @@ func (w initialized) Check(h *history.History) checker.Result {
 		}
 		written[key] = true
 		writes = append(writes, &history.Op{
-			Operation: &linkv.Write{Pair: linkv.Pair{Key: key, Value: w.value}},
+			Operation: &linkv.Write{Key: key, Value: w.value},
 			Process:   int(history.Nemesis), Outcome: history.OK,
 			Invoked: history.Moment{Index: -2}, Returned: history.Moment{Index: -1},
 		})

@@ -206,7 +206,7 @@ var otherRunFiles = map[string]string{
 
 // explainReadError adds the file's name to an error. It says if the file is not a history.
 func explainReadError(err error, file string) error {
-	if e := (*history.FileError)(nil); errors.As(err, &e) {
+	if e, ok := errors.AsType[*history.FileError](err); ok {
 		e.File = cmp.Or(e.File, file)
 		if content, isKnown := otherRunFiles[filepath.Base(file)]; isKnown {
 			e.Err = fmt.Errorf("%w (this file has a run's %s, not its history: check the directory %s)",

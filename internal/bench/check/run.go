@@ -40,10 +40,10 @@ func readStoredRun(dir string) (*storedRun, error) {
 		if _, err := os.Stat(filepath.Join(dir, store.LogsDir)); err != nil {
 			return nil, nil
 		}
-		return &storedRun{Run: resultfile.Run{
+		return &storedRun{
 			Official: checker.Unknown, Strict: checker.Unknown,
 			Reasons: []string{"the test did not finish: there is no " + resultfile.Name},
-		}}, nil
+		}, nil
 	}
 	if err != nil {
 		return nil, &history.FileError{File: file, Err: errors.Unwrap(err)}

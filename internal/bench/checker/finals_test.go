@@ -10,7 +10,7 @@ func TestSilentNodeNeedsACompleteHistory(t *testing.T) {
 	t.Parallel()
 	for incomplete, want := range map[string]int{"": 1, "the file is cut off": 0} {
 		h := &history.History{
-			Header: history.Header{Nodes: []string{"n0"}}, Incomplete: incomplete,
+			Nodes: []string{"n0"}, Incomplete: incomplete,
 			Ops: []*history.Op{{Node: "n0", Phase: history.Final, Outcome: history.Fail}},
 		}
 		var r Reading

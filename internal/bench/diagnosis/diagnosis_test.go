@@ -14,7 +14,7 @@ import (
 // stopped the test.
 func TestExplainedFindingLeads(t *testing.T) {
 	cas := &history.Op{Operation: &linkv.CAS{}, Outcome: history.Fail, Code: history.NotSupported}
-	h := &history.History{Header: history.Header{Workload: "lin-kv"}, Ops: []*history.Op{cas}}
+	h := &history.History{Workload: "lin-kv", Ops: []*history.Op{cas}}
 	for stopped, want := range map[bool]string{false: "no cas", true: "other"} {
 		causes := result.CausesOf([]string{"other", "no cas"}, checker.Unknown, checker.Unknown)
 		causes[1].Op = cas

@@ -154,7 +154,7 @@ func (s *raftScript) explain(t *testing.T, causes ...result.Cause) (evidence, ad
 	if len(s.result.Findings) == 0 {
 		t.Fatal("there is no finding")
 	}
-	h := &history.History{Header: history.Header{Nodes: s.nodes}}
+	h := &history.History{Nodes: s.nodes}
 	h.Ops = first(s.result.Checked.Strict.Anomalies).Ops
 	ran := Run{History: h, Dir: dir}
 	if s.isVirtual {

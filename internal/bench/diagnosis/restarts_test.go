@@ -17,8 +17,10 @@ const killIndex, majority = 10, `["n0","n1"]`
 
 // runWithKill returns a run of three nodes in memory, of which some are killed at killIndex.
 func runWithKill(nodes string) *run {
-	kill := history.Note{F: "start-kill", Value: []byte(`{"nodes":` + nodes + `}`)}
-	kill.Index = killIndex
+	kill := history.Note{
+		F: "start-kill", Value: []byte(`{"nodes":` + nodes + `}`),
+		Index: killIndex,
+	}
 	h := &history.History{Notes: []history.Note{kill}}
 	h.Nodes = []string{"n0", "n1", "n2"}
 	r := &run{History: h, result: &result.Result{}, storageUnknown: true}

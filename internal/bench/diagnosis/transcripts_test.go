@@ -9,9 +9,9 @@ import (
 )
 
 func sentBy(src, dest, kind, body string) *message {
-	return &message{JournalRecord: network.JournalRecord{
+	return &message{
 		Src: src, Dest: dest, Type: kind, Body: body, Fate: network.FateReceived,
-	}}
+	}
 }
 
 func TestMessageText(t *testing.T) {

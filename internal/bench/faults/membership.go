@@ -97,7 +97,7 @@ func (m *Membership) move(ctx context.Context, k int) {
 // returns the nodes rotated so that this one is first, or false if the test ended.
 func (m *Membership) awaitStable(ctx context.Context, targets []string) ([]string, bool) {
 	for m.testRunning(ctx) {
-		c := &members.Call{Change: members.Change{Type: members.AdminConfiguration}, Asked: targets[0]}
+		c := &members.Call{Type: members.AdminConfiguration, Asked: targets[0]}
 		m.Ask(ctx, c, m.Patient)
 		switch {
 		case c.Answer == nil:

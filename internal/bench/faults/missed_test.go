@@ -160,7 +160,7 @@ func TestMissedChangesOfMembers(t *testing.T) {
 	t.Parallel()
 	nodes, request := protocol.Names(3), Request{Fault: Members}
 	call := func(kind string, voters []string) *members.Call {
-		c := &members.Call{Change: members.Change{Type: kind}}
+		c := &members.Call{Type: kind}
 		if voters != nil {
 			c.Answer = &members.Configuration{Voters: voters}
 		}

@@ -14,7 +14,7 @@ func TestEndOfAPlannedFaultLeavesTheOthers(t *testing.T) {
 		{"stop-partition", `{"line":2}`},
 		{"stop-partition", `{"line":1}`},
 	} {
-		h.Notes = append(h.Notes, Note{Moment: Moment{Index: i}, F: n[0], Value: []byte(n[1])})
+		h.Notes = append(h.Notes, Note{Index: i, F: n[0], Value: []byte(n[1])})
 	}
 	for i, want := range [][]string{{"n1"}, {"n1", "n2"}, {"n1"}, nil} {
 		at := Moment{Index: i}

@@ -62,8 +62,8 @@ func TestLivesEndWithKills(t *testing.T) {
 func TestReplyAcrossAKillBelongsToNeitherRun(t *testing.T) {
 	t.Parallel()
 	h := &History{
-		Header: Header{Nodes: []string{"n0"}},
-		Notes:  []Note{{Moment{Index: 3}, "start-kill", []byte(`{"nodes":["n0"]}`)}},
+		Nodes: []string{"n0"},
+		Notes: []Note{{Moment{Index: 3}, "start-kill", []byte(`{"nodes":["n0"]}`)}},
 	}
 	for _, at := range [][2]int{{0, 5}, {1, 2}, {4, 6}} {
 		h.Ops = append(h.Ops, &Op{
@@ -80,7 +80,7 @@ func TestCalm(t *testing.T) {
 	t.Parallel()
 	h := &History{}
 	for i, f := range []string{"start-kill", "start-partition", "stop-kill", "stop-partition", "start-slow", "stop-slow", Talk} {
-		h.Notes = append(h.Notes, Note{Moment: Moment{Index: 10 * (i + 1), Time: time.Duration(10 * (i + 1))}, F: f})
+		h.Notes = append(h.Notes, Note{Index: 10 * (i + 1), Time: time.Duration(10 * (i + 1)), F: f})
 	}
 	for at, want := range map[int]bool{1: true, 8: false, 15: false, 25: false, 35: false, 42: true, 48: false, 55: false, 61: true, 75: true} {
 		if got := h.Calm(Moment{Index: at, Time: time.Duration(at)}, 5); got != want {

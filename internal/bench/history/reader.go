@@ -83,7 +83,7 @@ func (r *Reader) fail(line int, err error) error {
 	if r.file != nil {
 		e.File = r.file.Name()
 	}
-	if known := (*os.PathError)(nil); errors.As(err, &known) {
+	if known, ok := errors.AsType[*os.PathError](err); ok {
 		e.File, e.Line, e.Err = known.Path, 0, known.Err
 	}
 	return e

@@ -293,7 +293,7 @@ func TestOpen(t *testing.T) {
 		bad: bad + ": line 2: process 0 invokes", dir: dir + ": is a directory", absent: absent + ": no such file",
 	} {
 		err := read(path)
-		if file := (*FileError)(nil); !errors.As(err, &file) || !strings.HasPrefix(err.Error(), says) {
+		if _, ok := errors.AsType[*FileError](err); !ok || !strings.HasPrefix(err.Error(), says) {
 			t.Errorf("%v, want %s", err, says)
 		}
 	}

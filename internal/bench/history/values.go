@@ -81,7 +81,7 @@ func (r *Reader) decode(e lineEvent, target any) error {
 		r.deltas -= magnitude(*delta) // a completion replaces the delta of its invocation
 	}
 	err := unmarshalValid(e.Value, target)
-	if wrong := (*json.UnmarshalTypeError)(nil); errors.As(err, &wrong) {
+	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
 		return r.dialect.wrongType(wrong, e.Value)
 	}
 	if err != nil || !isDelta {

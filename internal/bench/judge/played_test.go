@@ -12,10 +12,10 @@ import (
 func TestPlayedSchedule(t *testing.T) {
 	t.Parallel()
 	const rule = "one-vote-per-term"
-	broken := raftcheck.Result{Raft: result.Raft{
+	broken := raftcheck.Result{
 		Messages: 1, Rules: []result.RaftRule{{Name: rule, Violations: 1}},
 		Findings: []result.RaftFinding{{Rule: rule}},
-	}}
+	}
 	var undecided, wrong checker.Result
 	undecided.Strict.GiveUp("too short")
 	addAnomalies(&wrong.Strict, []string{"stale"})

@@ -130,9 +130,9 @@ func TestRaftNamesReachTheCheck(t *testing.T) {
 }
 
 func TestPostponedRuleLeavesVerdictValid(t *testing.T) {
-	found := raftcheck.Result{Raft: result.Raft{
+	found := raftcheck.Result{
 		Messages: 1, Rules: []result.RaftRule{{Name: "election-restriction", Violations: 1}},
-	}}
+	}
 	for name, wantReasons := range map[string]int{"raft-replication": 0, "raft-safety": 1} {
 		if got := raftCauses(found, course.Find(name)[0].Postponed()); len(got) != wantReasons {
 			t.Errorf("%s: the causes are %+v", name, got)

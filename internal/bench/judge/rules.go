@@ -113,7 +113,7 @@ func testRule(name string) subject.Subject { return subject.Of(subject.Test, nam
 
 // forBoth returns a cause of both verdicts.
 func forBoth(about subject.Subject, v checker.Verdict, text string) cause {
-	return cause{Cause: result.Cause{Subject: about, Text: text, Official: v, Strict: v}}
+	return cause{Subject: about, Text: text, Official: v, Strict: v}
 }
 
 // forOfficial returns the cause for a rule that only Maelstrom has.

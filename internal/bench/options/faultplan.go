@@ -29,7 +29,7 @@ func (o Request) ReadPlan() Request {
 	if o.NemesisPlan == o.plan.Path {
 		return o
 	}
-	o.plan = planFile{Plan: spec.Plan{Path: o.NemesisPlan}}
+	o.plan = planFile{Path: o.NemesisPlan}
 	if p := &o.plan; p.Path != "" {
 		if p.Text, p.err = faultplan.ReadFile(p.Path); p.err == nil {
 			p.Lines, p.err = faultplan.Parse(p.Text)

@@ -74,7 +74,7 @@ func TestCrashKeepsWhatMattersOfStderr(t *testing.T) {
 		out := &struct {
 			strings.Builder
 			printable.Screen
-		}{Screen: printable.Screen{Columns: 80, Rows: 24}}
+		}{Columns: 80, Rows: 24}
 		terminal.NewPrinter(out, false).Answer(summary.AnswerOf(s.Result))
 		screen := out.String()
 		if !strings.Contains(screen, c.shown) || !strings.Contains(screen, c.summary) {

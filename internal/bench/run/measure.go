@@ -9,7 +9,6 @@ import (
 	"maelraft/internal/bench/figures"
 	"maelraft/internal/bench/history"
 	"maelraft/internal/bench/judge"
-	"maelraft/internal/bench/result"
 	"maelraft/internal/bench/store"
 )
 
@@ -23,11 +22,9 @@ func (b *bench) measure() store.Result {
 	r := store.Result{
 		Test: t, Options: t.Output.Options(facts.ElectionTimeout), Challenge: t.Caller.Challenge,
 		Command: t.Output.Command(b.dir.File(store.FaultsFile)), Failure: b.evidence.Failure,
-		Result: result.Result{
-			Quirks: t.Rules.Quirks, LeaderWatched: b.watched, Figures: facts.Measure(),
-			Begun: b.recorder.Begun(), Workload: t.Load.Workload, Seed: t.Seed,
-			Patience: t.Load.ReplyTimeout, Store: b.evidence.Dir,
-		},
+		Quirks: t.Rules.Quirks, LeaderWatched: b.watched, Figures: facts.Measure(),
+		Begun: b.recorder.Begun(), Workload: t.Load.Workload, Seed: t.Seed,
+		Patience: t.Load.ReplyTimeout, Store: b.evidence.Dir,
 	}
 	r.Faults = facts.CountFaults(t.Faults.Names(), r.Figures, b.remote == nil)
 	r.Faults.Planned = t.Faults.Plan.Path != ""

@@ -72,7 +72,7 @@ func (c scenarioClient) Write(node string, key, value int) bool {
 }
 
 func (c scenarioClient) Read(node string, key int) bool {
-	return c.perform(node, &linkv.Read{Pair: linkv.Pair{Key: key}}).Served()
+	return c.perform(node, &linkv.Read{Key: key}).Served()
 }
 
 func (c scenarioClient) perform(node string, o workload.Operation) *history.Op {

@@ -39,7 +39,7 @@ func TestMissedTargetIsTheFinding(t *testing.T) {
 	screen := &struct {
 		strings.Builder
 		printable.Screen
-	}{Screen: printable.Screen{Columns: 80, Rows: 24}}
+	}{Columns: 80, Rows: 24}
 	code, err := x.runChallenges(t.Context(), "3d", screen)
 	const want = "\nResult: INVALID\n  Missed: messages per operation: 46.4; the target is " +
 		"below 30\n"

@@ -216,7 +216,7 @@ func TestChallengeRejectsBadOptions(t *testing.T) {
 		o := plain()
 		o.NodeCount = 0
 		_, err := challengeRunner{opts: o, given: []string{c.given}}.runChallenges(t.Context(), c.name, io.Discard)
-		if option := (*options.Error)(nil); !errors.As(err, &option) ||
+		if _, ok := errors.AsType[*options.Error](err); !ok ||
 			!strings.Contains(err.Error(), c.says) {
 			t.Errorf("--challenge %s: %v", c.name, err)
 		}

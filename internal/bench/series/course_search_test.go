@@ -34,7 +34,7 @@ func TestCourseSearchAsksOnlyForItsStage(t *testing.T) {
 // searchCard searches a program as a stage does, and returns the stage's card in one line.
 func searchCard(t *testing.T, s course.Stage, bin string, args ...string) (Stage, string) {
 	t.Helper()
-	o := options.Request{Flags: flags{Store: t.TempDir(), Bin: bin, NodeArgs: args}}
+	o := options.Request{Store: t.TempDir(), Bin: bin, NodeArgs: args}
 	g := gradeOfStage(s, nil, nil, nil)
 	if found := new(courseSearch).check(t.Context(), s, o, &g); found != nil {
 		challengeRunner{}.addSearch(&g, *found)
@@ -100,7 +100,7 @@ func TestNodesThatOptInMustPassTheSearch(t *testing.T) {
 
 func TestNeitherQuirksNorAnEarlierStageExcuseTheSearch(t *testing.T) {
 	bin := pythonRaft(t, "int(delay * 1e6) + 1", "0.5")
-	o := options.Request{Flags: flags{Bin: bin, MaelstromQuirks: true}}
+	o := options.Request{Bin: bin, MaelstromQuirks: true}
 	var extra courseSearch
 	for _, s := range course.Stages[:2] {
 		g := gradeOfStage(s, nil, nil, nil)
@@ -117,7 +117,7 @@ func TestSearchToleratesQuirks(t *testing.T) {
 	s := course.Find("raft-safety")[0]
 	s.Clusters = 6
 	g := gradeOfStage(s, nil, nil, nil)
-	o := options.Request{Flags: flags{Bin: bin, Store: t.TempDir(), MaelstromQuirks: true}}
+	o := options.Request{Bin: bin, Store: t.TempDir(), MaelstromQuirks: true}
 	if new(courseSearch).check(t.Context(), s, o, &g); !g.Passed || g.Note != noteQuirks {
 		t.Errorf("%+v", g)
 	}

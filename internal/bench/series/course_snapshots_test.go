@@ -79,7 +79,7 @@ func TestSnapshotStageSendsAStarterToTheFirstStage(t *testing.T) {
 
 func TestOnlyTheSnapshotStageTakesTheUsersSeed(t *testing.T) {
 	short.Skip(t, "a search takes seconds")
-	o := options.Request{Flags: flags{Seed: 99, Store: t.TempDir(), Bin: python.Require(t)}}
+	o := options.Request{Seed: 99, Store: t.TempDir(), Bin: python.Require(t)}
 	o.NodeArgs = []string{"-S", "-B", raftFile, "--bug", "half-is-a-majority"}
 	for _, c := range []struct {
 		stage    course.Stage
@@ -128,7 +128,7 @@ func TestSnapshotStageRefusesQuirks(t *testing.T) {
 	o := plain()
 	o.MaelstromQuirks = true
 	_, err := challengeRunner{opts: o}.grade(t.Context(), course.SnapshotStage.Name, &bytes.Buffer{})
-	if bad := (*options.Error)(nil); !errors.As(err, &bad) || bad.Option != "--maelstrom-quirks" {
+	if bad, ok := errors.AsType[*options.Error](err); !ok || bad.Option != "--maelstrom-quirks" {
 		t.Errorf("got %v", err)
 	}
 }

@@ -106,7 +106,7 @@ func TestCardOfAbortedStageHasRaftFindings(t *testing.T) {
 	found := result.RaftFinding{Rule: "log-matching", Section: "§5.3", Text: "why"}
 	run := func(context.Context, options.Request, io.Writer) (store.Result, error) {
 		raft := &result.Raft{Messages: 1, Findings: []result.RaftFinding{found, found}}
-		return store.Result{Result: result.Result{Raft: raft}}, errors.New("crash")
+		return store.Result{Raft: raft}, errors.New("crash")
 	}
 	x := challengeRunner{plain(), nil, run}
 	out := &bytes.Buffer{}

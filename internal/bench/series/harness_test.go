@@ -50,8 +50,10 @@ func parser() func(words []string) (Job, error) {
 		if err != nil {
 			return j, err
 		}
-		j = Job{Challenge: c.Challenge, Seeds: c.Seeds, Parallel: c.Parallel}
-		j.Request = options.Request{Flags: c.Flags}.ReadPlan()
+		j = Job{
+			Challenge: c.Challenge, Seeds: c.Seeds, Parallel: c.Parallel,
+			Request: options.Request{Flags: c.Flags}.ReadPlan(),
+		}
 		for _, step := range parsed.Path {
 			if step.Flag != nil {
 				j.Given = append(j.Given, "--"+step.Flag.Name)

@@ -164,7 +164,7 @@ func (x challengeRunner) latest(c challenge) *store.Result {
 			continue
 		}
 		if judge.GradedVerdict(r.Official, r.Causes) == checker.Valid {
-			return &store.Result{Result: result.Result{Figures: r.Figures}}
+			return &store.Result{Figures: r.Figures}
 		}
 	}
 	return nil

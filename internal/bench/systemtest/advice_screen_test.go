@@ -103,7 +103,7 @@ func (m mistake) runOnScreen(t *testing.T, workload string) (Result, string) {
 	out := &struct {
 		strings.Builder
 		printable.Screen
-	}{Screen: printable.Screen{Columns: testterminal.Columns, Rows: testterminal.Rows}}
+	}{Columns: testterminal.Columns, Rows: testterminal.Rows}
 	var r Result
 	synctest.Test(t, func(t *testing.T) {
 		if err := o.Validate(); err != nil {

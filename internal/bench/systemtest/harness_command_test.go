@@ -72,7 +72,7 @@ func typeTest(t *testing.T, flags string, nodes process.Launcher) typedTest {
 	out := &struct {
 		strings.Builder
 		printable.Screen
-	}{Screen: printable.Screen{Columns: testterminal.Columns, Rows: testterminal.Rows}}
+	}{Columns: testterminal.Columns, Rows: testterminal.Rows}
 	typed := typeTestTo(t, out, flags, nodes)
 	typed.screen = emulate(t, out.String())
 	t.Log(typed.screen.Screen())

@@ -51,7 +51,7 @@ func runOnTerminal(t *testing.T, o Request, nodes process.Launcher) (text, log s
 		terminal := &struct {
 			strings.Builder
 			printable.Screen
-		}{Screen: printable.Screen{Columns: 80, Rows: 24}}
+		}{Columns: 80, Rows: 24}
 		r, _ := series.Test(onMachine(t.Context(), nodes), o, terminal) // the output has the error
 		text, log = terminal.String(), readFile(t, r.Store, "jepsen.log")
 	})

@@ -354,7 +354,7 @@ func TestSentencesOfAStallDecideNothing(t *testing.T) {
 		stalled := virtual.Result{Findings: []virtual.Finding{
 			{Rule: virtual.RuleNoLeader, Text: reword("No node leads.")},
 		}}
-		r := Result{Result: result.Result{Workload: options.LinKV}}
+		r := Result{Workload: options.LinKV}
 		played := judge.Played{
 			History: &history.History{}, Result: stalled,
 			Inconclusive: []string{reword("a message is unreadable")},

@@ -83,7 +83,7 @@ func TestShortScreenKeepsTheWrongOperation(t *testing.T) {
 			out := &struct {
 				strings.Builder
 				printable.Screen
-			}{Screen: printable.Screen{Columns: 80, Rows: rows + 1}}
+			}{Columns: 80, Rows: rows + 1}
 			terminal.NewPrinter(out, false).Answer(r.Answer())
 			if text := out.String(); operation.MatchString(text) && !strings.Contains(text, wrong) {
 				t.Errorf("%d rows lack %q:\n%s", rows+1, wrong, text)

@@ -59,7 +59,7 @@ func runVirtual(t *testing.T, command string, args ...string) (r virtualResult) 
 	var text strings.Builder
 	cmd.Stderr = &text
 	document, err := cmd.Output()
-	if exit := (*exec.ExitError)(nil); err != nil && !errors.As(err, &exit) {
+	if _, ok := errors.AsType[*exec.ExitError](err); err != nil && !ok {
 		t.Fatal(err)
 	}
 	err = json.Unmarshal(document, &r)

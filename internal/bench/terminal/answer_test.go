@@ -22,7 +22,7 @@ type fakeTerminal struct {
 
 func newFakeTerminal(t *testing.T, columns, rows int) *fakeTerminal {
 	t.Setenv("NO_COLOR", "1")
-	return &fakeTerminal{Screen: printable.Screen{Columns: columns, Rows: rows}}
+	return &fakeTerminal{Columns: columns, Rows: rows}
 }
 
 // kept returns the lines that were not overwritten.

@@ -83,7 +83,7 @@ func (d *drawnFinding) drawTranscript(t *rapid.T) transcript.Transcript {
 
 func drawFinding(t *rapid.T) drawnFinding {
 	d := drawnFinding{
-		Finding: result.Finding{Name: "wrong", Text: "It is.", Verdict: checker.Invalid},
+		Name: "wrong", Text: "It is.", Verdict: checker.Invalid,
 	}
 	forms := []string{"register", "transaction", "node", "proof", "prose"}
 	form, operations := rapid.SampledFrom(forms).Draw(t, "form"), 0
@@ -189,7 +189,7 @@ func TestShortenedEventsAreCounted(t *testing.T) {
 	testseed.Check(t, func(t *rapid.T) {
 		words := rapid.SliceOfN(rapid.SampledFrom([]int{0, 0, 20, 40}), 0, 20).Draw(t, "events")
 		for rows := endRows + promptRows + 1; rows <= 30; rows++ {
-			terminal := &fakeTerminal{Screen: printable.Screen{Columns: 80, Rows: rows}}
+			terminal := &fakeTerminal{Columns: 80, Rows: rows}
 			p := NewPrinter(terminal, false)
 			for i, n := range words {
 				p.Event("story@%d@%s", i, strings.Repeat(" word", n))

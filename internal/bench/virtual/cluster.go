@@ -131,7 +131,7 @@ func (c *Cluster) Do(a Action) (bool, error) {
 	c.wasDue = append(c.wasDue, hasTimer && timer <= c.now)
 	err := c.execute(a)
 	c.times = append(c.times, c.now)
-	if e := (*NodeError)(nil); errors.As(err, &e) && e.Problem == Exited {
+	if e, ok := errors.AsType[*NodeError](err); ok && e.Problem == Exited {
 		c.crash = &Finding{
 			Rule: RuleCrash, Text: e.Node + " " + e.Text, After: len(c.actions), Proof: e.Stderr,
 		}

@@ -34,7 +34,7 @@ func (c *Cluster) header() history.Header {
 
 // record derives the history of the first n actions from their messages. file may be nil.
 func (c *Cluster) record(n int, file *history.Writer) *recorder {
-	r := &recorder{History: history.History{Header: c.header()}, file: file}
+	r := &recorder{Header: c.header(), file: file}
 	open := map[string]*history.Op{}
 	for _, m := range c.messages {
 		switch {
@@ -103,7 +103,7 @@ func (r *recorder) complete(op *history.Op, reply []byte, position int) {
 	operation := op.Operation.(workload.Operation)
 	err := operation.Invoke(context.Background(), client)
 	op.Outcome, op.Code = workload.Outcome(operation, err)
-	if refusal := (*workload.Refusal)(nil); errors.As(err, &refusal) {
+	if refusal, ok := errors.AsType[*workload.Refusal](err); ok {
 		op.Text = fmt.Sprintf("%.200s", refusal.Text) // without the code, which op has already
 	} else if err != nil && reply != nil {
 		op.Text = err.Error()

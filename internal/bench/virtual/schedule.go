@@ -157,7 +157,7 @@ func ParseSchedule(text []byte) (Schedule, error) {
 func checkVersion(text []byte) error {
 	var head struct{ Version int }
 	err := json.Unmarshal(text, &head)
-	if syntax := (*json.SyntaxError)(nil); errors.As(err, &syntax) {
+	if syntax, ok := errors.AsType[*json.SyntaxError](err); ok {
 		line := 1 + bytes.Count(text[:max(syntax.Offset-1, 0)], []byte("\n"))
 		return fmt.Errorf("not a schedule: line %d: %w", line, err)
 	}
@@ -175,7 +175,7 @@ func decodeStrictly(text []byte, into any) error {
 	decoder := json.NewDecoder(bytes.NewReader(text))
 	decoder.DisallowUnknownFields()
 	err := decoder.Decode(into)
-	if wrong := (*json.UnmarshalTypeError)(nil); errors.As(err, &wrong) {
+	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
 		if wrong.Field == "" {
 			return fmt.Errorf("expected an object, got %s", wrong.Value)
 		}

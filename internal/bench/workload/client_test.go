@@ -77,7 +77,7 @@ func TestStrictRulesTrustDefiniteErrors(t *testing.T) {
 		add.Returned.Index, read.Invoked.Index, read.Returned.Index = 1, 2, 3
 		read.Phase = history.Final
 		r := test.workload.Check(&history.History{
-			Header: history.Header{Nodes: []string{"n0"}}, Ops: []*history.Op{add, read},
+			Nodes: []string{"n0"}, Ops: []*history.Op{add, read},
 		})
 		if r.Official.Verdict != checker.Valid || r.Strict.Verdict != checker.Invalid {
 			t.Errorf("%T: Maelstrom's verdict is %v, and the strict one %v",

@@ -58,7 +58,7 @@ func newTestNode[C any](
 	}
 	log := slog.New(slog.DiscardHandler)
 	cfg := Config{
-		Cluster: backend.Cluster{ID: id, Nodes: three, Send: lose},
+		ID: id, Nodes: three, Send: lose,
 		Settings: raft.Settings{
 			Start: raft.FirstStart,
 			ID:    raft.NodeID(id), Members: []raft.NodeID{"n1", "n2"}, Seed: uint64(id[1]),

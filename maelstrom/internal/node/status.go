@@ -92,7 +92,7 @@ func (n *Node) describe(s raft.Status) status {
 		d.Failed = true
 		d.Failure = err.Error()
 		d.Remedy = n.remedy(err)
-		if entry := (*driver.EntryError)(nil); errors.As(err, &entry) {
+		if entry, ok := errors.AsType[*driver.EntryError](err); ok {
 			d.FailedEntry = entry.Index
 		}
 		d.LogLost = isLogLost(err)

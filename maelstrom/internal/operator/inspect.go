@@ -55,7 +55,7 @@ func describeDir(dir wal.FS, out io.Writer, withEntries bool) error {
 	if conflict, _ := mesh.ReadConflict(dir.Path("")); conflict != nil { // refusal has any damage
 		fmt.Fprintf(out, "conflict    recorded in %s: %s\n", mesh.ConflictFile, conflict.Reason)
 	}
-	if damage := (*datadir.DamageError)(nil); errors.As(refusal, &damage) {
+	if damage, ok := errors.AsType[*datadir.DamageError](refusal); ok {
 		fmt.Fprintf(out, "other files DAMAGED: %v\n", damage)
 	}
 	return errors.Join(err, refusal)

@@ -136,7 +136,7 @@ func TestDroppedLineNamesItsEncoding(t *testing.T) {
 	t.Parallel()
 	var log strings.Builder
 	counter := limits.New(slog.New(slog.NewTextHandler(&log, nil)))
-	n := newLineNode(&member{config: config{limits: counter}})
+	n := newLineNode(&member{limits: counter})
 	n.readOutput(strings.NewReader("\uFEFF{}\n"), nil)
 	if !strings.Contains(log.String(), "byte order mark") {
 		t.Error(log.String())

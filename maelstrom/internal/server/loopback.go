@@ -37,7 +37,7 @@ func explainLoopback(dial sockets.Dialer, given string, listen *net.TCPAddr) soc
 func unroutablePeer(err error) net.IP {
 	isUnroutable := errors.Is(err, syscall.EINVAL) || errors.Is(err, syscall.ENETUNREACH) ||
 		errors.Is(err, syscall.EADDRNOTAVAIL)
-	if op := (*net.OpError)(nil); isUnroutable && errors.As(err, &op) {
+	if op, ok := errors.AsType[*net.OpError](err); isUnroutable && ok {
 		if to, ok := op.Addr.(*net.TCPAddr); ok {
 			return to.IP
 		}

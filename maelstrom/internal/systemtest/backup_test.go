@@ -21,7 +21,7 @@ import (
 // runQueueProgram runs a command of queueProgram, and returns its stdout. The error has its stderr.
 func runQueueProgram(args ...string) ([]byte, error) {
 	out, err := queueProgram(args...).Output()
-	if exit := (*exec.ExitError)(nil); errors.As(err, &exit) {
+	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
 		err = fmt.Errorf("%w: %s", err, exit.Stderr)
 	}
 	return out, err

@@ -249,7 +249,7 @@ func TestChecksCanFail(t *testing.T) {
 		return []raft.Entry{{Index: 1, Term: 1, Command: []byte{write}}}
 	}
 	w.members[1].view.Log = entry(1)
-	bad := &raft.View{Status: raft.Status{Role: raft.Leader, HardState: raft.HardState{Term: 1}}, Log: entry(2)}
+	bad := &raft.View{Role: raft.Leader, Term: 1, Log: entry(2)}
 	if w.logMatching("n1", bad) == nil {
 		t.Error("log matching")
 	}

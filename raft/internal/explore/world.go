@@ -287,10 +287,10 @@ func (w *world) mayWipe(i int) bool {
 func (w *world) submitChange(leader int, what raft.Change) error {
 	m, from := w.members[leader], name((leader+1)%len(w.members))
 	number := 1<<60 + uint64(w.used.transfers+w.used.changes)
-	return m.node.Step(w.clock(leader), raft.Message{Message: core.Message{
+	return m.node.Step(w.clock(leader), raft.Message{
 		From: from, To: name(leader), Term: m.view.Term,
 		Body: raft.ProposeRequest{Commands: []raft.Command{{Seq: number, Change: &what}}},
-	}})
+	})
 }
 
 // skipPoll lets a leader start a membership change as if its responsive peers had just replied. The

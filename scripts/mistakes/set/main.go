@@ -69,7 +69,7 @@ type set struct {
 }
 
 func newSet(version string) *set {
-	return &set{version: version, elements: map[int]bool{}, rest: rest{Scale: 1}}
+	return &set{version: version, elements: map[int]bool{}, Scale: 1}
 }
 
 func (s *set) sorted() []int { return slices.Sorted(maps.Keys(s.elements)) }

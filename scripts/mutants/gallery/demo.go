@@ -130,7 +130,7 @@ func execute(ctx context.Context, out io.Writer, maelraft string, args []string)
 	cmd := exec.Command(maelraft, args...) // no context: maelraft handles Ctrl-C itself
 	cmd.Stdout, cmd.Stderr = out, out
 	err := cmd.Run()
-	if exit := (*exec.ExitError)(nil); errors.As(err, &exit) {
+	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
 		return exit.ExitCode(), ctx.Err()
 	}
 	return exitValid, err

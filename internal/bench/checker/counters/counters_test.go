@@ -58,7 +58,7 @@ func TestStrictRules(t *testing.T) {
 		reads []counters.Read
 	}
 	end := func(p *parts, values ...int) { p.reads[2].Value, p.reads[3].Value = values[0], values[len(values)-1] }
-	kill := history.Note{Moment: history.Moment{Index: 17}, F: "start-kill", Value: []byte(`{"nodes":["n1"]}`)}
+	kill := history.Note{Index: 17, F: "start-kill", Value: []byte(`{"nodes":["n1"]}`)}
 	for _, test := range []struct {
 		name   string
 		change func(*parts)
@@ -143,7 +143,7 @@ func TestGiantDeltas(t *testing.T) {
 	for delta, want := range map[int]checker.Verdict{
 		math.MaxInt / 4: checker.Valid, math.MaxInt: checker.Unknown, math.MinInt: checker.Unknown,
 	} {
-		h := &history.History{Header: history.Header{Nodes: []string{"n0"}}}
+		h := &history.History{Nodes: []string{"n0"}}
 		adds := []counters.Add{
 			{Op: op("n0", history.Load, history.Info, 0), Delta: delta}, {Op: op("n0", history.Load, history.Info, 2), Delta: delta},
 		}
@@ -166,7 +166,7 @@ func TestTooManySumsToListStillHaveBounds(t *testing.T) {
 }
 
 func TestNoFinalReadIsTheCause(t *testing.T) {
-	h := &history.History{Header: history.Header{Nodes: []string{"n0"}}}
+	h := &history.History{Nodes: []string{"n0"}}
 	adds := []counters.Add{{Op: &history.Op{Node: "n0", Outcome: history.OK}, Delta: 1}}
 	r := counters.Check(h, adds, nil).Strict
 	if r.Verdict != checker.Unknown || len(r.Doubts) != 1 {
@@ -177,7 +177,7 @@ func TestNoFinalReadIsTheCause(t *testing.T) {
 // The time to compare final reads in pairs is quadratic, so only 1000 of them are compared.
 func TestFinalReadsAreComparedUpToALimit(t *testing.T) {
 	t.Parallel()
-	h := &history.History{Header: history.Header{Nodes: []string{"n0", "n1"}}}
+	h := &history.History{Nodes: []string{"n0", "n1"}}
 	adds := []counters.Add{
 		{Op: op("n0", history.Load, history.Info, 0), Delta: 1},
 		{Op: op("n0", history.Load, history.Info, 2), Delta: -1},

@@ -91,7 +91,7 @@ func sent(offsets ...int64) *script {
 }
 
 func send(offset int64, value string) logs.Send {
-	return logs.Send{Key: "k", Message: logs.Message{Offset: offset, Value: value}}
+	return logs.Send{Key: "k", Offset: offset, Value: value}
 }
 
 // poll returns messages, each written as offset and value: "0a 1b".
@@ -377,7 +377,7 @@ func TestFinalOperations(t *testing.T) {
 // Without final polls, a message that no poll has returned may still be in the log.
 func TestMissingFinalPolls(t *testing.T) {
 	inLoad := func() *script { return sent().add(0, history.OK, history.Load, send(0, "a")) }
-	otherKey := logs.Send{Key: "j", Message: logs.Message{Value: "x"}}
+	otherKey := logs.Send{Key: "j", Value: "x"}
 	judge(t, []example{
 		{"the bench has polled all", inLoad().ok(1, assign).ok(1, poll("0a")), "valid", "unknown"},
 		{

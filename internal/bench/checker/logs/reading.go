@@ -19,7 +19,7 @@ type reading struct {
 }
 
 func newReading(steps []Step) *reading {
-	return &reading{Reading: checker.Reading{Verdict: checker.Valid}, logs: collect(steps)}
+	return &reading{Verdict: checker.Valid, logs: collect(steps)}
 }
 
 // report adds an anomaly at an offset of a log, with a table of the sends and polls near that

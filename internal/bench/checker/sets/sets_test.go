@@ -117,7 +117,7 @@ func TestStrictRules(t *testing.T) {
 		adds  []sets.Add
 		reads []sets.Read
 	}
-	kill := history.Note{Moment: history.Moment{Index: 13}, F: "start-kill", Value: []byte(`{"nodes":["n1"]}`)}
+	kill := history.Note{Index: 13, F: "start-kill", Value: []byte(`{"nodes":["n1"]}`)}
 	readAgain := func(p *parts) {
 		p.reads = append(p.reads, sets.Read{Op: op("n1", history.Load, history.OK, 15, 16)})
 	}
@@ -135,7 +135,7 @@ func TestStrictRules(t *testing.T) {
 			p.reads[3].Set = setOf(1)
 		}, sets.Lost + " [n0 acknowledged element 0 at 1ms, while it was partitioned from n1 n1 did not have it at the end]"},
 		{"lost in a kill", func(p *parts) {
-			p.h.Notes = []history.Note{{Moment: history.Moment{Index: 2, Time: 2e6}, F: "start-kill", Value: []byte(`{"nodes":["n0"]}`)}}
+			p.h.Notes = []history.Note{{Index: 2, Time: 2e6, F: "start-kill", Value: []byte(`{"nodes":["n0"]}`)}}
 			p.reads[0].Set, p.reads[1].Set, p.reads[2].Set, p.reads[3].Set = setOf(1), setOf(1), setOf(1), setOf(1)
 		}, sets.Lost + " [n0 acknowledged element 0 at 1ms n0 was killed at 2ms no node had it at the end]"},
 		{"a duplicate", func(p *parts) { p.reads[0].Set = setOf(0, 1, 0) }, sets.Duplicate + " [n0 returns element 0 more than once at 11ms]"},
@@ -206,7 +206,7 @@ func TestStrictRules(t *testing.T) {
 // A forgotten element is reported once, not for every later read.
 func TestForgottenElementIsReportedOnce(t *testing.T) {
 	t.Parallel()
-	h := &history.History{Header: history.Header{Nodes: []string{"n0"}}}
+	h := &history.History{Nodes: []string{"n0"}}
 	var reads []sets.Read
 	for i, set := range []history.Set{setOf(1, 2), setOf(2), setOf(2), setOf(2), setOf(1), setOf()} {
 		reads = append(reads, sets.Read{Op: op("n0", history.Load, history.OK, 2*i, 2*i+1), Set: set})
@@ -240,7 +240,7 @@ func crowded(lag int) (h *history.History, adds []sets.Add, reads []sets.Read) {
 				all = append(all, history.Range{From: e, To: e})
 			}
 		}
-		reads = append(reads, sets.Read{Op: o, Set: history.Set{Elements: all, Given: true}})
+		reads = append(reads, sets.Read{Op: o, Elements: all, Given: true})
 	}
 	return h, adds, reads
 }
@@ -278,7 +278,7 @@ func TestStoryOfLoss(t *testing.T) {
 		{setOf(7), setOf(), setOf(7), "n1 had it earlier, but not in the final read"},
 		{setOf(), setOf(), setOf(), "n0 and n1 did not have it at the end"},
 	} {
-		h := &history.History{Header: history.Header{Nodes: []string{"n0", "n1"}}}
+		h := &history.History{Nodes: []string{"n0", "n1"}}
 		r := sets.Check(h, "element", []sets.Add{{Op: op("n0", history.Load, history.OK, 0, 1), Element: 7}}, []sets.Read{
 			{Op: op("n1", history.Load, history.OK, 2, 3), Set: test.before},
 			{Op: op("n1", history.Final, history.OK, 20, 21), Set: test.last},
@@ -294,7 +294,7 @@ func TestStoryOfLoss(t *testing.T) {
 // If the official and the strict count of lost elements differ, the summary explains why.
 func TestSummaryExplainsLostCounts(t *testing.T) {
 	t.Parallel()
-	h := &history.History{Header: history.Header{Nodes: []string{"n0", "n1"}}}
+	h := &history.History{Nodes: []string{"n0", "n1"}}
 	add := sets.Add{Op: op("n0", history.Load, history.OK, 0, 1), Element: 7}
 	for _, test := range []struct {
 		last history.Set // of all reads, at n0
@@ -315,8 +315,8 @@ func TestSummaryExplainsLostCounts(t *testing.T) {
 func TestLostTableAndChart(t *testing.T) {
 	t.Parallel()
 	h := &history.History{
-		Header: history.Header{Nodes: []string{"n0", "n1", "n2"}},
-		Notes:  []history.Note{{F: "start-partition", Value: []byte(`{"grudge":{"n2":["n0"]}}`)}},
+		Nodes: []string{"n0", "n1", "n2"},
+		Notes: []history.Note{{F: "start-partition", Value: []byte(`{"grudge":{"n2":["n0"]}}`)}},
 	}
 	adds := []sets.Add{{Op: op("n0", history.Load, history.OK, 1, 2), Element: 0}, {Op: op("n1", history.Load, history.OK, 3, 4), Element: 1}}
 	read := func(node string, phase history.Phase, at int, elements ...int) sets.Read {
@@ -350,8 +350,8 @@ func TestLostTableAndChart(t *testing.T) {
 func TestFaultFreeLossIsReportedFirst(t *testing.T) {
 	t.Parallel()
 	h := &history.History{
-		Header: history.Header{Nodes: []string{"n0", "n1"}},
-		Notes:  []history.Note{{F: "start-partition"}, {Moment: history.Moment{Index: 40}, F: "stop-partition"}},
+		Nodes: []string{"n0", "n1"},
+		Notes: []history.Note{{F: "start-partition"}, {Index: 40, F: "stop-partition"}},
 	}
 	var adds []sets.Add
 	for i := range 30 {
@@ -370,7 +370,7 @@ func TestFaultFreeLossIsReportedFirst(t *testing.T) {
 }
 
 func TestNoFinalReadIsTheCause(t *testing.T) {
-	h := &history.History{Header: history.Header{Nodes: []string{"n0"}}}
+	h := &history.History{Nodes: []string{"n0"}}
 	adds := []sets.Add{{Op: op("n0", history.Load, history.OK, 0, 1), Element: 1}}
 	r := sets.Check(h, "element", adds, nil).Strict
 	if r.Verdict != checker.Unknown || !strings.Contains(fmt.Sprint(r.Doubts), "no final read") {
@@ -380,7 +380,7 @@ func TestNoFinalReadIsTheCause(t *testing.T) {
 
 func TestElementThatWasOnlyReadIsNotCalledAcknowledged(t *testing.T) {
 	t.Parallel()
-	h := &history.History{Header: history.Header{Nodes: []string{"n0", "n1", "n2"}}}
+	h := &history.History{Nodes: []string{"n0", "n1", "n2"}}
 	adds := []sets.Add{{Op: op("n0", history.Load, history.Info, 0, 1), Element: 7}}
 	r := sets.Check(h, "element", adds, []sets.Read{
 		{Op: op("n0", history.Load, history.OK, 2, 3), Set: setOf(7)},
@@ -408,7 +408,7 @@ func TestMoreUnacknowledgedLossesThanExamples(t *testing.T) {
 		adds = append(adds, sets.Add{Op: op("n0", history.Load, history.Info, 2*i, 2*i+1), Element: i})
 	}
 	all := history.Set{Elements: history.Ranges{{From: 0, To: n - 1}}}
-	r := sets.Check(&history.History{Header: history.Header{Nodes: []string{"n0"}}}, "element", adds,
+	r := sets.Check(&history.History{Nodes: []string{"n0"}}, "element", adds,
 		[]sets.Read{
 			{Op: op("n0", history.Load, history.OK, 30, 31), Set: all},
 			{Op: op("n0", history.Final, history.OK, 32, 33)},
@@ -420,7 +420,7 @@ func TestMoreUnacknowledgedLossesThanExamples(t *testing.T) {
 
 func TestFinalReadOfAnUnlistedNodeProvesNothing(t *testing.T) {
 	t.Parallel()
-	h := &history.History{Header: history.Header{Nodes: []string{"n0"}}}
+	h := &history.History{Nodes: []string{"n0"}}
 	adds := []sets.Add{{Op: op("n0", history.Load, history.OK, 0, 1), Element: 1}}
 	reads := []sets.Read{{Op: op("n1", history.Final, history.OK, 2, 3), Set: setOf(1)}}
 	if r := sets.Check(h, "element", adds, reads).Strict; r.Verdict != checker.Unknown {

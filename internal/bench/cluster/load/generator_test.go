@@ -34,7 +34,7 @@ func (c idle) Connect(string) (string, workload.RoundTrip) {
 
 // quirky returns the planner of a test with quirks, and its threads.
 func quirky(nodes, threads int, seed uint64) (*quirks, []*thread) {
-	r := &Run{Options: Options{Threads: threads, Seed: seed, Quirks: true}, cluster: idle{nodes: nodes}, workload: linkv.New(1, 1, false)}
+	r := &Run{Threads: threads, Seed: seed, Quirks: true, cluster: idle{nodes: nodes}, workload: linkv.New(1, 1, false)}
 	all := make([]*thread, threads)
 	for id := range all {
 		all[id] = &thread{id: id, process: id, free: true}

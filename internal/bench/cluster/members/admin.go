@@ -206,7 +206,7 @@ func ProbeMembership(ctx context.Context, cfg process.Config) error {
 		defer cancel()
 		client := c.Net.AddClient()
 		for ctx.Err() == nil {
-			call := &Call{Change: Change{Type: AdminConfiguration}}
+			call := &Call{Type: AdminConfiguration}
 			r, err := client.Ask(ctx, c.Nodes[0], call.Type, nil)
 			if err != nil {
 				return

@@ -185,7 +185,7 @@ func ProbeStatus(ctx context.Context, cfg process.Config, wanted bool) (answers 
 		b := &Board{Now: cfg.Network.Clock.Now}
 		answers = NewAskers(c.Net, c.Nodes, b)[0].Ask(ctx, probeLimit)
 	})
-	if bad := (*process.BufferError)(nil); errors.As(err, &bad) {
+	if _, ok := errors.AsType[*process.BufferError](err); ok {
 		return false, err
 	}
 	return answers, nil // the real test reports a program that does not start

@@ -36,7 +36,7 @@ func TestAdminAnswers(t *testing.T) {
 		if err := json.Unmarshal(r.Line, &r.Fields); err != nil {
 			t.Fatal(err)
 		}
-		call := &Call{Change: Change{Type: AdminRemove, Node: "n1"}}
+		call := &Call{Type: AdminRemove, Node: "n1"}
 		f := call.Interpret(r, protocol.Names(3))
 		if call.Outcome() != c.outcome || call.Unknown() != c.unknown || (f != nil) != c.fault || (call.Answer != nil) != (c.outcome == "ok") {
 			t.Errorf("%s: %s, unknown %v, %v", c.body, call.Outcome(), call.Unknown(), f)
@@ -48,7 +48,7 @@ func TestAdminAnswers(t *testing.T) {
 		`"voters":["n0"],"witnesses":["n1"],"outgoing":["n2","n0","n1"]`: "[n0] [n0 n1 n2] [n1]",
 	} {
 		r := network.Reply{Fields: map[string]json.RawMessage{"type": []byte(`"configuration_ok"`), "configuration": []byte("{" + text + "}")}}
-		call := &Call{Change: Change{Type: AdminConfiguration}}
+		call := &Call{Type: AdminConfiguration}
 		if f := call.Interpret(r, protocol.Names(3)); f != nil || fmt.Sprint(call.Answer.Voters, call.Answer.Outgoing, call.Answer.Witnesses) != want {
 			t.Errorf("%s: %+v, %v", text, call.Answer, f)
 		}
@@ -64,7 +64,7 @@ func TestSightings(t *testing.T) {
 	t.Parallel()
 	voters := func(index int64, ids ...string) *Configuration { return &Configuration{Index: index, Voters: ids} }
 	ask := func(kind string, code history.Code, answer *Configuration) *Call {
-		return &Call{Change: Change{Type: kind, Node: "n1"}, Code: code, Answer: answer, Target: Configuration{Voters: []string{"n9"}}, From: time.Second, To: 2 * time.Second}
+		return &Call{Type: kind, Node: "n1", Code: code, Answer: answer, Target: Configuration{Voters: []string{"n9"}}, From: time.Second, To: 2 * time.Second}
 	}
 	seen := Sightings([]*Call{
 		ask(AdminConfiguration, 0, voters(4, "n0")),

@@ -56,7 +56,7 @@ func TestStartupErrors(t *testing.T) {
 	t.Parallel()
 	begun := time.Now()
 	err := startScripts(t, "read init; echo no such module >&2; exit 3", time.Minute)
-	if crash := (*CrashError)(nil); !errors.As(err, &crash) || strings.Count(err.Error(), "no such module") != 1 {
+	if _, ok := errors.AsType[*CrashError](err); !ok || strings.Count(err.Error(), "no such module") != 1 {
 		t.Error(err)
 	}
 	if took := time.Since(begun); took > 20*time.Second {
@@ -67,7 +67,7 @@ func TestStartupErrors(t *testing.T) {
 	id := `$(echo "$all" | sed 's/.*"node_id":"\([^"]*\)".*/\1/')`
 	client := `$(echo "$all" | sed 's/.*"src":"\([^"]*\)".*/\1/')`
 	err = startScripts(t, "all=$(cat); "+reply+" "+id+" "+client, 300*time.Millisecond)
-	if bad := (*BufferError)(nil); !errors.As(err, &bad) {
+	if _, ok := errors.AsType[*BufferError](err); !ok {
 		t.Error(err)
 	}
 	// A slow program also replies late, but gets a timeout and not a BufferError. Only its unread

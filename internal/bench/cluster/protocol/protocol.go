@@ -166,7 +166,7 @@ func parseObject(line []byte, quirks bool) (map[string]json.RawMessage, *Fault) 
 	dec := json.NewDecoder(bytes.NewReader(line))
 	var fields map[string]json.RawMessage
 	if err := dec.Decode(&fields); err != nil {
-		if typeErr := (*json.UnmarshalTypeError)(nil); errors.As(err, &typeErr) {
+		if typeErr, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
 			return nil, &Fault{Why: "it is a JSON " + typeErr.Value + " and not an object", Asks: AskLine}
 		}
 		return nil, &Fault{Why: "it is not JSON (" + err.Error() + ")", Asks: AskLine}

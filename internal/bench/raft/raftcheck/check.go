@@ -327,9 +327,10 @@ func (c *checker) result(note string) Result {
 		return cmp.Compare(a.At, b.At)
 	})
 	c.reviseCircumstances()
-	r := Result{Unchecked: map[string]Lack{}, Raft: result.Raft{
+	r := Result{
 		Messages: c.messages, Findings: c.findings, Note: note, Unreadable: c.unreadable,
-	}}
+		Unchecked: map[string]Lack{},
+	}
 	if note != "" {
 		r.Inconclusive = []string{note}
 	}

@@ -64,7 +64,7 @@ var probeKinds = []raftmsg.Kind{
 // with bounds, so it tries each kind of message with the lowest and with the highest values.
 func isCut(rules []*Rule, src, dest string) bool {
 	for _, kind := range probeKinds {
-		low := Message{Message: raftmsg.Message{Kind: kind, From: src, To: dest}, isProbe: true}
+		low := Message{Kind: kind, From: src, To: dest, isProbe: true}
 		high := low
 		high.Seq, high.Term, high.Granted, high.Success = math.MaxInt, math.MaxInt64, true, true
 		high.PrevLogIndex.N, high.PrevLogIndex.Known = math.MaxInt64, true

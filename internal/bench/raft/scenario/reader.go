@@ -36,7 +36,7 @@ type unreadMessage struct {
 
 func newReader(names raftmsg.Names, needsEntries bool) *reader {
 	return &reader{
-		Reader: raftmsg.Reader{Names: names}, needsEntries: needsEntries,
+		Names: names, needsEntries: needsEntries,
 		understood: map[raftmsg.Kind]bool{}, unread: map[raftmsg.Kind]unreadMessage{},
 	}
 }

@@ -48,7 +48,7 @@ func (c *fakeCluster) send(label, src, dest, body string) network.Action {
 	if c.filter == nil {
 		return network.Pass
 	}
-	return c.filter(&network.Packet{Message: protocol.Message{Src: src, Dest: dest, Kind: label, Body: []byte(body)}})
+	return c.filter(&network.Packet{Src: src, Dest: dest, Kind: label, Body: []byte(body)})
 }
 
 func (c *fakeCluster) beat(ctx context.Context) {

@@ -39,7 +39,7 @@ func TestRepeatedVoteRequestIsNoTimeout(t *testing.T) {
 	v := newView(func() time.Duration { return now })
 	send := func(after time.Duration, kind raftmsg.Kind, from, to string, term int64) {
 		now += after
-		m := &Message{Message: raftmsg.Message{Kind: kind, From: from, To: to, Term: term}}
+		m := &Message{Kind: kind, From: from, To: to, Term: term}
 		v.sent(m)
 		v.delivered(m)
 	}

@@ -47,10 +47,10 @@ func Error(v checker.Verdict, err error) error {
 // WithCode gives an error about an option or a file, and a node's refusal to start, the exit code
 // for bad arguments.
 func WithCode(err error) error {
-	if file := (*history.FileError)(nil); errors.As(err, &file) {
+	if file, ok := errors.AsType[*history.FileError](err); ok {
 		return cli.BadArguments(file)
 	}
-	if option := (*members.OptionError)(nil); errors.As(err, &option) {
+	if option, ok := errors.AsType[*members.OptionError](err); ok {
 		return cli.BadArguments(option)
 	}
 	if crash, ok := errors.AsType[*process.CrashError](err); ok && crash.IsRefusal {

@@ -132,7 +132,7 @@ func hasInk(t *testing.T, file string, with ink) bool {
 
 func TestWriteGoesOnAfterAnError(t *testing.T) {
 	dir := t.TempDir()
-	err := Write(dir, Run{History: &history.History{Header: history.Header{Workload: "echo"}}})
+	err := Write(dir, Run{History: &history.History{Workload: "echo"}})
 	if err == nil || !strings.Contains(err.Error(), "history.edn") {
 		t.Errorf("the history is missing, but the error is %v", err)
 	}
@@ -153,9 +153,9 @@ func TestWorkloadResults(t *testing.T) {
 	}
 	ok := func(value any) *history.Op { return op(history.OK, history.Load, value) }
 	read := func(elements history.Ranges) sets.Read {
-		return sets.Read{Op: ok(nil), Set: history.Set{Elements: elements}}
+		return sets.Read{Op: ok(nil), Elements: elements}
 	}
-	h := &history.History{Header: history.Header{Nodes: []string{"n0"}}}
+	h := &history.History{Nodes: []string{"n0"}}
 	set := sets.Check(h, "element", []sets.Add{{Op: ok(1), Element: 1}, {Op: ok(2), Element: 2}},
 		[]sets.Read{read(nil), read(history.Ranges{{From: 1, To: 1}})})
 	adds := []counters.Add{{Op: ok(1), Delta: 1}, {Op: op(history.Info, history.Load, 3), Delta: 3}}
@@ -218,9 +218,9 @@ func TestFaultPeriods(t *testing.T) {
 	h := &history.History{}
 	for i, f := range []string{"stop-partition", "start-partition", "stop-partition", "start-partition"} {
 		h.Notes = append(h.Notes,
-			history.Note{Moment: history.Moment{Time: time.Duration(i) * time.Second}, F: f})
+			history.Note{Time: time.Duration(i) * time.Second, F: f})
 	}
-	h.Notes = append(h.Notes, history.Note{Moment: history.Moment{Time: 4e9}, F: "start-pause"})
+	h.Notes = append(h.Notes, history.Note{Time: 4e9, F: "start-pause"})
 	all := shades(h, 9)
 	if len(all) != 2 || all[0].ink == all[1].ink {
 		t.Fatalf("the shades are %v", all)

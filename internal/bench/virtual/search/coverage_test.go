@@ -111,7 +111,7 @@ func TestCoverageNamesAFunctionThatWasNeverServed(t *testing.T) {
 
 func TestWhatCannotBeReadMayHaveHappened(t *testing.T) {
 	disks := Config{Program: virtual.Config{DataFlag: virtual.DefaultDataFlag}}
-	unreadable := raftcheck.Result{Raft: result.Raft{Unreadable: "a message lacks term"}}
+	unreadable := raftcheck.Result{Unreadable: "a message lacks term"}
 	for _, p := range []played{
 		{result: virtual.Result{Raft: unreadable}},
 		{

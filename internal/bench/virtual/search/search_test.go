@@ -169,7 +169,7 @@ func TestNarrowedSearches(t *testing.T) {
 }
 
 func TestIgnoredRuleDoesNotHideOthers(t *testing.T) {
-	s := search{Config: Config{Ignored: []string{"log-matching", Linearizability}}}
+	s := search{Ignored: []string{"log-matching", Linearizability}}
 	r := virtual.Result{Findings: []virtual.Finding{
 		{Rule: "log-matching", Section: "§5.3"},
 		{Rule: "not-linearizable"},

@@ -36,7 +36,7 @@ func Judge(
 			}
 		}
 		h, err := load.New(c, w, o, record).Drive(t.Context())
-		if bad := (*workload.Malformed)(nil); err != nil && !errors.As(err, &bad) {
+		if _, ok := errors.AsType[*workload.Malformed](err); err != nil && !ok {
 			t.Fatal(err)
 		}
 		r = check(w, h)

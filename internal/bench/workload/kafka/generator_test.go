@@ -132,7 +132,7 @@ const tick = 20 * time.Millisecond
 
 func drawHistory(draws *rand.Rand) drawn {
 	b := &broker{
-		drawn: drawn{History: &history.History{}, form: form(max(0, draws.IntN(5)-2))},
+		History: &history.History{}, form: form(max(0, draws.IntN(5)-2)),
 		draws: draws, fault: fault(draws.IntN(int(faults))), phase: history.Load,
 		keys: allKeys[:1+draws.IntN(2)], logs: reply{}, commits: map[string][]int64{},
 	}

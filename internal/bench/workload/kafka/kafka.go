@@ -141,7 +141,7 @@ func (w *Workload) Check(h *history.History) checker.Result {
 func actions(op *history.Op) (all []any) {
 	switch o := op.Operation.(type) {
 	case *Send:
-		s := logs.Send{Key: o.Key, Message: logs.Message{Value: string(o.Message)}}
+		s := logs.Send{Key: o.Key, Value: string(o.Message)}
 		if o.Offset != nil {
 			s.Offset = *o.Offset
 		}

@@ -20,7 +20,7 @@ type generator struct {
 // drawSample draws a history near the boundary of a model: it obeys most of the axioms.
 func drawSample(draws *rand.Rand, model axioms, registers bool) *sample {
 	s := &sample{registers: registers, keys: 1 + draws.IntN(3)}
-	g := &generator{execution: execution{sample: s, sees: map[*transaction]set{}}, draws: draws}
+	g := &generator{sample: s, sees: map[*transaction]set{}, draws: draws}
 	g.axioms = g.weaken(model)
 	for range 2 + draws.IntN(4) {
 		g.add(history.Load, g.request())

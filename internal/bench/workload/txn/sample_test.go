@@ -142,7 +142,7 @@ func (s *sample) isReadInLoad(writer *transaction) bool {
 
 // history returns the sample as a client records it.
 func (s *sample) history() *history.History {
-	h := &history.History{Header: history.Header{Nodes: []string{"n0", "n1"}}}
+	h := &history.History{Nodes: []string{"n0", "n1"}}
 	for _, t := range s.all {
 		op, ops := t.Op, slices.Clone(t.ops)
 		for i, m := range ops {

@@ -69,7 +69,7 @@ func clusterOf(words string) *cluster {
 			case word == "-":
 				return nil
 			case r.Thorough && word[0] == '?':
-				return &Answer{Condition: Condition{Unstable: true}}
+				return &Answer{Unstable: true}
 			case r.Thorough:
 				return &Answer{Hash: word[:1], Build: word[1:]}
 			}
@@ -257,7 +257,7 @@ func TestRegularComparisonRepeatsNoSlowCapture(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := clusterOf("a1 a1")
 		c.members = append(c.members, func(Request) *Answer {
-			return &Answer{Hash: "b", Took: time.Second, Condition: Condition{Exclusive: true}}
+			return &Answer{Hash: "b", Took: time.Second, Exclusive: true}
 		})
 		comparer := New(c, "n1", time.Second, quiet)
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
@@ -295,7 +295,7 @@ func TestLongTrialIsAwaitedTheSecondTime(t *testing.T) {
 
 func TestUnchangedStateIsTriedEverMoreRarely(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		slow := Answer{Hash: "a", Condition: Condition{Blocked: 300 * time.Millisecond}}
+		slow := Answer{Hash: "a", Blocked: 300 * time.Millisecond}
 		if hashes, _ := runWith(t, slow); hashes < 2 || hashes > 6 {
 			t.Errorf("%d hashes", hashes)
 		}

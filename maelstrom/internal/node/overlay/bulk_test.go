@@ -11,7 +11,7 @@ import (
 // A large message is neither flooded nor copied, and leaves the flood to the next small one.
 func TestBulkTakesOnePath(t *testing.T) {
 	data := make([]byte, bulkBytes)
-	small := raft.Message{Message: core.Message{Body: raft.ProposeRequest{}}}
+	small := raft.Message{Body: raft.ProposeRequest{}}
 	status := &raft.Status{Leader: "n2", Reorders: true}
 	for _, body := range []any{
 		core.AppendRequest{Entries: []raft.Entry{{Command: data[1:]}, {Command: data[:1]}}},
@@ -23,7 +23,7 @@ func TestBulkTakesOnePath(t *testing.T) {
 		l, now := o.links["n2"], time.Second
 		o.routeOf(small, nil, status, l, moment{now, timeout})
 		now += 2 * timeout // without a reply
-		large := raft.Message{Message: core.Message{Body: body}}
+		large := raft.Message{Body: body}
 		if r := o.routeOf(large, nil, status, l, moment{now, timeout}); r != directRoute {
 			t.Errorf("a large %T takes %+v", body, r)
 		}

@@ -40,7 +40,7 @@ func startTrio(t *testing.T) *trio {
 			ID:    raft.NodeID(name), Members: []raft.NodeID{"n1", "n2", "n3"}, Seed: uint64(i + 1),
 		}
 		n, err := New(node.Config{
-			Cluster: backend.Cluster{ID: name, Nodes: names, Send: c.sender(t, name)},
+			ID: name, Nodes: names, Send: c.sender(t, name),
 			Service: service, Settings: settings, Storage: &memory{}, Drops: drops.New(log), Log: log,
 		}, Options{})
 		if err != nil {

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"maelraft/internal/base/jsonl"
-	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/node/request"
 	"maelraft/raft"
 )
@@ -27,7 +26,7 @@ func TestClosedProxyAnswersOnce(t *testing.T) {
 		body, _ := jsonl.ParseObject([]byte(`{"type":"add"}`))
 		outcomes := make(chan request.Outcome, 10)
 		forward := func() {
-			r := &request.Request{Request: backend.Request{Body: body, Timeout: time.Second}}
+			r := &request.Request{Body: body, Timeout: time.Second}
 			r.Deadline = time.Now().Add(r.Timeout)
 			p.Forward(r, func(o request.Outcome) { outcomes <- o })
 		}

@@ -16,7 +16,7 @@ func tableOn(t *testing.T, columns int, nodes ...Node) string {
 	out := &struct {
 		printable.Screen
 		strings.Builder
-	}{Screen: printable.Screen{Columns: columns}}
+	}{Columns: columns}
 	if err := (Report{Nodes: nodes}).WriteTable(out); err != nil {
 		t.Fatal(err)
 	}

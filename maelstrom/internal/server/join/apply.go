@@ -110,7 +110,7 @@ func (a *Applicant) ask(ctx context.Context, address string, r Request) (Admissi
 	body, _ := json.Marshal(r) // marshaling strings cannot fail
 	response, err := sockets.Request(
 		ctx, a.Dial, http.MethodPost, address, Path, bytes.NewReader(body))
-	if op := (*net.OpError)(nil); errors.As(err, &op) {
+	if op, ok := errors.AsType[*net.OpError](err); ok {
 		return Admission{}, op.Err // the caller names the address
 	}
 	if err != nil {

@@ -144,7 +144,7 @@ func (l *link) reportExit(address string, err error) {
 
 // withoutLocalPort removes the part of an error that tells an operator nothing.
 func withoutLocalPort(err error) error {
-	if op := (*net.OpError)(nil); errors.As(err, &op) {
+	if op, ok := errors.AsType[*net.OpError](err); ok {
 		op.Source = nil
 	}
 	return err

@@ -42,7 +42,7 @@ func (c copies) size(key string) int {
 
 func newReplicas(o Options) *replicas {
 	return &replicas{
-		kv:     kv{max: o.MaxBytes, formatFrom: displayed},
+		max: o.MaxBytes, formatFrom: displayed,
 		quirks: o.Quirks, keys: map[string]copies{}, differ: map[string]bool{},
 	}
 }

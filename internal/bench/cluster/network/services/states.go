@@ -30,7 +30,7 @@ type version struct {
 
 func newStates(keep int, o Options) *states {
 	return &states{
-		kv:     kv{max: o.MaxBytes, creates: true, formatFrom: printed},
+		max: o.MaxBytes, creates: true, formatFrom: printed,
 		quirks: o.Quirks, keep: keep, wrote: make([]string, keep),
 		seen: map[string]int{}, keys: map[string][]version{},
 	}
