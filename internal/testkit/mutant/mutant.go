@@ -1,5 +1,5 @@
 // Package mutant selects a mutant at run time. Only the copies of the source that
-// scripts/mutants/guards compiles import it; the product does not.
+// scripts/mutants compiles import it; the product does not.
 package mutant
 
 import (

@@ -27,7 +27,7 @@ import (
 type bug struct {
 	name, rule, effect string
 	bench, masked      string
-	file               string // the name of the .txt file
+	number             int // from 1
 	tests              []catcher
 	edits              []edit
 }
@@ -65,7 +65,7 @@ func load(dir string) (bugs []bug, err error) {
 			return nil, err
 		}
 		for block := range bytes.SplitSeq(text, []byte("\n\n")) {
-			b, err := parse(string(block))
+			b, err := parseBug(string(block))
 			if err != nil {
 				return nil, fmt.Errorf("%s: %w", filepath.Base(file), err)
 			}
@@ -76,15 +76,15 @@ func load(dir string) (bugs []bug, err error) {
 				return nil, fmt.Errorf("duplicate bug %s", b.name)
 			}
 			known[b.name] = true
-			b.file = filepath.Base(file)
+			b.number = len(bugs) + 1
 			bugs = append(bugs, b)
 		}
 	}
 	return bugs, nil
 }
 
-// parse reads the block of one bug.
-func parse(block string) (b bug, err error) {
+// parseBug reads the block of one bug.
+func parseBug(block string) (b bug, err error) {
 	for line := range strings.Lines(block) {
 		line = strings.TrimRight(line, "\n")
 		switch key, rest, _ := strings.Cut(line, " "); {
