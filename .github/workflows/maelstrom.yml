@@ -11,8 +11,8 @@ jobs:
   series:
     runs-on: ubuntu-24.04
     steps:
-      - uses: actions/checkout@v6
-      - uses: actions/setup-go@v6
+      - uses: actions/checkout@v7
+      - uses: actions/setup-go@v7
         with:
           go-version: stable
       - name: Install Java, gnuplot and Graphviz
@@ -27,7 +27,7 @@ jobs:
         run: cat build/series.md >> "$GITHUB_STEP_SUMMARY"
       - name: Keep the store of a failure
         if: failure()
-        uses: actions/upload-artifact@v6
+        uses: actions/upload-artifact@v7
         with:
           name: maelstrom-store
           path: .tools/runs
@@ -37,8 +37,8 @@ jobs:
     runs-on: macos-latest
     timeout-minutes: 30
     steps:
-      - uses: actions/checkout@v6
-      - uses: actions/setup-go@v6
+      - uses: actions/checkout@v7
+      - uses: actions/setup-go@v7
         with:
           go-version: stable
       - run: make demo
