@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"maelraft/internal/testkit/short"
 	"maelraft/scripts/compat"
 )
 
@@ -15,9 +16,7 @@ var placingScript = regexp.MustCompile("(?s)```sh\ncommit=(\\w+)[^\n]*\n(.*?)```
 
 // The other tests of the manual need no git history, so they do not run these commands.
 func TestManualPlacesEveryCommit(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it needs the git history")
-	}
+	short.Skip(t, "it needs the git history")
 	const root = "../.."
 	page, err := os.ReadFile(root + "/docs/upgrading.md")
 	if err != nil {

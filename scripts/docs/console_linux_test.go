@@ -57,6 +57,7 @@ func TestConsoleExamples(t *testing.T) {
 }
 
 func (m manual) replay(t *testing.T, bin, file string, steps []step) {
+	m.skipIfUnchanged(t, file)
 	if slices.ContainsFunc(steps, step.isSlow) {
 		skipUnlessFull(t)
 	}
@@ -265,6 +266,25 @@ func TestOnlyAListedExampleMayFail(t *testing.T) {
 		failed, _ := newReader(t, t.TempDir(), asCaller).followAll(stepsOf(m.read(t, "a.md")))
 		if failed.block.place != want {
 			t.Errorf("with a step for %s, %q fails; want %q", listed, failed.block.place, want)
+		}
+	}
+}
+
+func TestOnlyAnUnchangedPageIsSkipped(t *testing.T) {
+	today := readFile(t, root, "README.md")
+	for text, wantSkip := range map[string]bool{
+		today + "\nA sentence.\n":        true,
+		today + "\n```sh\nfalse\n```\n": false,
+	} {
+		m := manual{dir: t.TempDir()}
+		writeFile(t, filepath.Join(m.dir, "README.md"), text, 0o644)
+		isSkipped := true
+		t.Run("", func(t *testing.T) {
+			m.skipIfUnchanged(t, "README.md")
+			isSkipped = false
+		})
+		if isSkipped != wantSkip {
+			t.Errorf("skipped: %t, for a page that ends in %q", isSkipped, text[len(today):])
 		}
 	}
 }

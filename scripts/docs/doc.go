@@ -5,7 +5,8 @@
 // take minutes and need the flag -full, which make docs-check passes.
 //
 // With the flag -release, which make compat passes, the examples are those of the latest release's
-// manual. They still run against the work tree, and names_test.go checks that manual's Go names.
+// manual, on the pages where they differ from today's. They still run against the work tree, and
+// names_test.go checks that manual's Go names.
 //
 // The tag of a fenced block says how it is checked:
 //

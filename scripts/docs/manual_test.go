@@ -2,6 +2,8 @@ package docs
 
 import (
 	"flag"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -55,6 +57,15 @@ func (m manual) read(t *testing.T, file string) page {
 		b.mayFail = m.breaks.Include(b.place)
 	}
 	return p
+}
+
+// skipIfUnchanged skips a release's page if today's manual has the same examples on it.
+func (m manual) skipIfUnchanged(t *testing.T, file string) {
+	text, _ := os.ReadFile(filepath.Join(root, file)) // a page that is gone has no examples
+	released := parsePage(readFile(t, m.dir, file))
+	if m.dir != root && slices.Equal(released.blocks, parsePage(string(text)).blocks) {
+		t.Skip("make docs-check runs the same examples")
+	}
 }
 
 // advice returns a line that says what to do about a failed example, or "".

@@ -45,6 +45,7 @@ func TestREADMECommands(t *testing.T) {
 	skipUnlessFull(t)
 	t.Parallel()
 	m := chosenManual(t)
+	m.skipIfUnchanged(t, "README.md")
 	commands := shellCommands(m.read(t, "README.md"))
 	if commands == "" {
 		t.Fatal("README.md has no block tagged sh")
