@@ -60,14 +60,14 @@ func TestLedgerVerdicts(t *testing.T) {
 	}
 }
 
-// CI runs the default seeds of the Makefile.
+// Make long runs the default seeds of its target.
 func TestMakeMeetsEachIncident(t *testing.T) {
-	text, err := os.ReadFile(filepath.Join("..", "..", "Makefile"))
+	text, err := os.ReadFile(filepath.Join("..", "long.mk"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	want := fmt.Sprintf("mistakes: SEEDS = %d\n", len(incidents))
 	if !strings.Contains(string(text), want) {
-		t.Errorf("the Makefile lacks %q", want)
+		t.Errorf("long.mk lacks %q", want)
 	}
 }

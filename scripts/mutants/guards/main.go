@@ -9,7 +9,6 @@ import (
 	"flag"
 	"fmt"
 	"go/build"
-	"hash/crc32"
 	"maps"
 	"os"
 	"os/signal"
@@ -68,7 +67,7 @@ const noTest = "^$"
 
 type options struct {
 	judges                map[string][]string
-	only, part, run, skip string
+	only, run, skip string
 	jobs, repeat          int
 	verbose               bool
 	page                  string
@@ -77,7 +76,6 @@ type options struct {
 func main() {
 	o := options{judges: judges}
 	flag.StringVar(&o.only, "only", "", "a package, a file, or a regular expression for names")
-	flag.StringVar(&o.part, "part", "1/1", "K/N: the Kth of N parts of the mutants")
 	flag.StringVar(&o.run, "run", "", `run only the tests whose name or "PACKAGE NAME" matches`)
 	flag.StringVar(&o.skip, "skip", noTest, "leave out the tests that match")
 	flag.IntVar(&o.jobs, "j", runtime.NumCPU(), "the number of tests that run at a time")
@@ -150,25 +148,21 @@ func (o options) judgeAll(ctx context.Context) ([]verdict, error) {
 	return o.judgeEach(ctx, s, chosen, listed)
 }
 
-// choose returns the conditions that -only and -part select, among those of this system.
+// choose returns the conditions that -only selects, among those of this system.
 func (o options) choose(all []condition) (chosen []condition, err error) {
-	var k, n uint32
-	if _, err := fmt.Sscanf(o.part+"\n", "%d/%d\n", &k, &n); err != nil || k < 1 || k > n {
-		return nil, fmt.Errorf("-part must be K/N, with K from 1 to N, got %q", o.part)
-	}
 	matches, err := selector(o.only, all)
 	if err != nil {
 		return nil, err
 	}
 	for _, c := range all {
 		isBuilt, _ := build.Default.MatchFile(filepath.Split(c.file))
-		if isBuilt && matches(c) && crc32.ChecksumIEEE([]byte(c.name))%n == k-1 {
+		if isBuilt && matches(c) {
 			chosen = append(chosen, c)
 		}
 	}
 	if len(chosen) == 0 {
-		return nil, fmt.Errorf("no mutant matches %q in part %s; the mutated packages are %s",
-			o.only, o.part, slices.Sorted(maps.Keys(o.judges)))
+		return nil, fmt.Errorf("no mutant matches %q; the mutated packages are %s",
+			o.only, slices.Sorted(maps.Keys(o.judges)))
 	}
 	return chosen, nil
 }

@@ -100,7 +100,7 @@ func TestVerdicts(t *testing.T) {
 	short.Skip(t, "compiles a package")
 	enterSample(t)
 	o := options{
-		judges: map[string][]string{"sample": {"sample"}}, part: "1/1", skip: noTest,
+		judges: map[string][]string{"sample": {"sample"}}, skip: noTest,
 		jobs: 1, repeat: 1,
 	}
 	verdicts, err := o.judgeAll(t.Context())
@@ -156,15 +156,9 @@ func TestChoose(t *testing.T) {
 		"": 9, "./sample/": 9, "sample/sample.go": 9, "n < 0": 2, "sample box.clamp: n < 0": 1,
 		"typo": 0, "(": 0,
 	} {
-		got := 0
-		for _, part := range []string{"1/3", "2/3", "3/3", "0/3", "4/3", "1/3x", "1"} {
-			chosen, err := options{only: only, part: part}.choose(all)
-			if got += len(chosen); (err == nil) != (len(chosen) > 0) {
-				t.Errorf("%q, part %s: %d mutants, %v", only, part, len(chosen), err)
-			}
-		}
-		if got != want {
-			t.Errorf("%q selects %d mutants, want %d", only, got, want)
+		chosen, err := options{only: only}.choose(all)
+		if len(chosen) != want || (err == nil) != (want > 0) {
+			t.Errorf("%q selects %d mutants, want %d; error: %v", only, len(chosen), want, err)
 		}
 	}
 }

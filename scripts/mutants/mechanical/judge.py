@@ -7,6 +7,7 @@ about the method that was changed, as hints.txt says. Run this from the root of 
 
 import argparse
 import os
+import random
 import re
 import sys
 from concurrent.futures import ThreadPoolExecutor
@@ -82,12 +83,16 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--bench", type=Path, default="bin/maelraft", help="the maelraft program")
     parser.add_argument("--only", default="", metavar="TEXT", help="mutants with this in the name")
+    parser.add_argument("--sample", type=int, metavar="N", help="only N mutants, drawn by --seed")
+    parser.add_argument("--seed", type=int, default=1)
     args = parser.parse_args()
     mutants = [m for file in grades.STAGES for m in mutants_of(grades.SOLUTIONS / file)]
     unknown = set(SURVIVORS) - {m.name for m in mutants}
     chosen = [m for m in mutants if args.only in m.name]
     if unknown or not chosen:
         sys.exit(f"no mutant has the name {min(unknown, default=args.only)!r}")
+    if args.sample:
+        chosen = random.Random(args.seed).sample(chosen, min(args.sample, len(chosen)))
     passed = wrong = 0
     for mutant, failure in judge(args.bench.resolve(), chosen):
         print(f"{mutant.name}\n    {failure.finding if failure else 'passes'}", flush=True)
