@@ -88,15 +88,34 @@ func (c *storedCounter) writePlainly(m letter, from int) {
 		func(letter) { c.ok(m, nil) })
 }
 
+// cachingCounter reads the sum after its own last add.
+var cachingCounter = inService("lin-kv", func(c *storedCounter) {
+	cached, write := 0, c.write
+	c.write = func(m letter, from int) {
+		cached = from + m.int("delta")
+		write(m, from)
+	}
+	c.on["read"] = func(m letter) { c.ok(m, fields{"value": cached}) }
+})
+
+// repeatingCounter applies an add again, whether or not its cas has succeeded.
+var repeatingCounter = inService("lin-kv", func(c *storedCounter) {
+	write := c.write
+	c.write = func(m letter, from int) {
+		c.cas(m, from, func(letter) { write(m, from+m.int("delta")) })
+	}
+})
+
+// overwritingCounter writes the new sum without a cas.
+var overwritingCounter = inService("lin-kv", func(c *storedCounter) { c.write = c.writePlainly })
+
 func TestAdviceOnStoredCounters(t *testing.T) {
 	many := Flags{NodeCount: 25, Latency: 1}
 	testAdvice(t, "g-counter", []mistake{
 		{
 			name: "stale read", options: many,
-			source: counterPost,
-			node: inService("seq-kv", func(c *storedCounter) {
-				c.sync = func(then func()) { then() }
-			}),
+			source:     counterPost,
+			node:       plainRead,
 			mendedNode: counterInSeqKV,
 			rule:       "staleCounter",
 			advice:     `^seq-kv may serve a node an old state.*write a new value`,
@@ -104,44 +123,28 @@ func TestAdviceOnStoredCounters(t *testing.T) {
 		},
 		{
 			name: "sync changes nothing", options: many,
-			node: inService("seq-kv", func(c *storedCounter) {
-				c.sync = func(then func()) {
-					c.call(
-						"seq-kv",
-						"write",
-						fields{"key": "sync", "value": 1},
-						func(letter) { then() },
-					)
-				}
-			}),
+			node:       constantWrite,
 			mendedNode: counterInSeqKV,
 			rule:       "staleCounter", advice: `Store a new value each time`,
 			evidence: `\(stale\)`,
 		},
 		{
-			name: "cache",
-			node: inService("lin-kv", func(c *storedCounter) {
-				cached, write := 0, c.write
-				c.write = func(m letter, from int) {
-					cached = from + m.int("delta")
-					write(m, from)
-				}
-				c.on["read"] = func(m letter) { c.ok(m, fields{"value": cached}) }
-			}),
+			name:       "cache",
+			node:       cachingCounter,
 			mendedNode: counterInLinKV,
 			rule:       "staleCounter", advice: `cached value`, evidence: `No add is lost`,
 		},
 		{
 			name:       "no cas",
 			source:     counterPost,
-			node:       inService("lin-kv", func(c *storedCounter) { c.write = c.writePlainly }),
+			node:       overwritingCounter,
 			mendedNode: counterInLinKV,
 			rule:       "overwrittenCounter", advice: `Write with cas from`,
 			evidence: `write.*\n(.*\n)?.*write`,
 		},
 		{
 			name: "no lock", options: Flags{NodeCount: 1, Concurrency: "4"},
-			node:       inService("lin-kv", func(c *storedCounter) { c.write = c.writePlainly }),
+			node:       overwritingCounter,
 			mendedNode: counterInLinKV,
 			rule:       "overwrittenCounter", advice: `Write with cas from`,
 			evidence: `write: key "sum"`,
@@ -206,12 +209,7 @@ func TestAdviceOnStoredCounters(t *testing.T) {
 		},
 		{
 			name: "add repeated", options: oneClient,
-			node: inService("lin-kv", func(c *storedCounter) {
-				write := c.write
-				c.write = func(m letter, from int) {
-					c.cas(m, from, func(letter) { write(m, from+m.int("delta")) })
-				}
-			}),
+			node:       repeatingCounter,
 			mendedNode: counterInLinKV,
 			evidence:   `add: delta(?s:.*)cas_ok\n.*cas_ok\n.*add_ok`,
 		},
@@ -256,8 +254,12 @@ func gossiped(merge func(have, got int) int, count func(delta int) int) func(*sk
 	}
 }
 
-var countPerNode = gossiped(
-	func(have, got int) int { return max(have, got) }, func(delta int) int { return delta })
+func sumOf(have, got int) int    { return have + got }
+func higherOf(have, got int) int { return max(have, got) }
+func wholeDelta(delta int) int   { return delta }
+
+// countPerNode is correct in g-counter only.
+var countPerNode = gossiped(higherOf, wholeDelta)
 
 // twoCountsPerNode is a pn-counter that counts increments and decrements separately.
 func twoCountsPerNode(n *sketch) {
@@ -304,50 +306,47 @@ func oneTotal(merge func(have, got int) int, periodic bool) func(*sketch) {
 
 func TestAdviceOnGossipedCounters(t *testing.T) {
 	var (
-		plus    = func(have, got int) int { return have + got }
-		higher  = func(have, got int) int { return max(have, got) }
 		replace = func(_, got int) int { return got }
 		ignore  = func(have, _ int) int { return have }
-		same    = func(delta int) int { return delta }
 		signed  = Flags{Workload: "pn-counter"}
 	)
 	testAdvice(t, "g-counter", []mistake{
 		{
 			name: "counts requests",
-			node: gossiped(higher, func(int) int { return 1 }), mendedNode: countPerNode,
+			node: gossiped(higherOf, func(int) int { return 1 }), mendedNode: countPerNode,
 			evidence: `too low(?s:.*)counts: n`,
 		},
 		{
 			name: "ignores decrements", options: signed,
-			node:       gossiped(higher, func(d int) int { return max(d, 0) }),
+			node:       gossiped(higherOf, func(d int) int { return max(d, 0) }),
 			mendedNode: twoCountsPerNode,
 			evidence:   `counts: n`,
 		},
 		{
 			name: "drops the sign", options: signed,
-			node:       gossiped(higher, func(d int) int { return max(d, -d) }),
+			node:       gossiped(higherOf, func(d int) int { return max(d, -d) }),
 			mendedNode: twoCountsPerNode,
 			evidence:   `counts: n`,
 		},
 		{
 			name: "maximum of signed counts", options: signed,
-			node: gossiped(higher, same), mendedNode: twoCountsPerNode,
+			node: gossiped(higherOf, wholeDelta), mendedNode: twoCountsPerNode,
 			rule: "maximumOfSignedCounts", advice: `two separate counts`, evidence: `counts: n`,
 		},
 		{
 			name: "adds the counts",
-			node: gossiped(plus, same), mendedNode: countPerNode,
+			node: gossiped(sumOf, wholeDelta), mendedNode: countPerNode,
 			rule: "repeatsAdded", advice: `counts the same add again.*a count for each node`,
 			evidence: `too high`,
 		},
 		{
 			name: "ignores peers",
-			node: gossiped(ignore, same), mendedNode: countPerNode,
+			node: gossiped(ignore, wholeDelta), mendedNode: countPerNode,
 			evidence: `last data that was sent to n0.*\n.*-> n0  counts`,
 		},
 		{
 			name: "maximum of totals",
-			node: oneTotal(higher, true), mendedNode: countPerNode,
+			node: oneTotal(higherOf, true), mendedNode: countPerNode,
 			rule: "maximumOfTotals", advice: `single total.*a count for each node`,
 			evidence: `all nodes agree`,
 		},
@@ -358,13 +357,13 @@ func TestAdviceOnGossipedCounters(t *testing.T) {
 		},
 		{
 			name: "sends each delta once", options: cutOften,
-			node: oneTotal(plus, false), mendedNode: countPerNode,
+			node: oneTotal(sumOf, false), mendedNode: countPerNode,
 			rule: "lastGossip", advice: `send counts instead, and resend them periodically`,
 			evidence: `\(dropped\)`,
 		},
 		{
 			name: "doubles each delta",
-			node: gossiped(higher, func(d int) int { return 2 * d }), mendedNode: countPerNode,
+			node: gossiped(higherOf, func(d int) int { return 2 * d }), mendedNode: countPerNode,
 			evidence: `too high`,
 		},
 		{

@@ -22,6 +22,11 @@ var counting = generating(func(n *sketch, _ letter, count int) any {
 	return ifMended[any](n, n.named(count), count)
 })
 
+// tellingTime is a node whose IDs have the time in seconds.
+var tellingTime = generating(func(n *sketch, _ letter, count int) any {
+	return n.named(ifMended[any](n, count, time.Now().Unix()))
+})
+
 func TestAdviceOnIDs(t *testing.T) {
 	crowded := Flags{NodeCount: 1, Concurrency: "4"}
 	testAdvice(t, "unique-ids", []mistake{
@@ -35,9 +40,7 @@ func TestAdviceOnIDs(t *testing.T) {
 		},
 		{
 			name: "clock",
-			node: generating(func(n *sketch, _ letter, count int) any {
-				return n.named(ifMended[any](n, count, time.Now().Unix()))
-			}),
+			node: tellingTime,
 			rule: "idRepeated", advice: `from the clock.*Beside the node's name, use a counter`,
 			evidence: `returned`,
 		},
@@ -141,7 +144,7 @@ func TestAdviceOnIDs(t *testing.T) {
 		},
 		{
 			name: "restart", options: killedOften,
-			node:     afterRestarts(func(count int) int { return count }),
+			node:     startingOver,
 			rule:     "idRepeated",
 			advice:   `after a restart.*new random number at each start`,
 			evidence: `had been killed`,
@@ -168,3 +171,6 @@ func afterRestarts(id func(count int) int) func(*sketch) {
 		})(n)
 	}
 }
+
+// startingOver is a node whose IDs are unique until it is killed.
+var startingOver = afterRestarts(func(count int) int { return count })

@@ -2,6 +2,7 @@ package systemtest
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -15,6 +16,8 @@ type logNode struct {
 	committed fields
 	from      func(requested int) int
 	pairs     func(all [][]int) // changes the pairs of a key before a poll returns them
+	// encode returns the field msgs of a poll. It gets nil for a key without new messages.
+	encode func(msgs map[string][][]int) any
 }
 
 func logging(change func(*logNode)) func(*sketch) {
@@ -23,6 +26,7 @@ func logging(change func(*logNode)) func(*sketch) {
 			sketch: n, logs: inMemory(n, "logs", map[string][]int{}),
 			committed: inMemory(n, "commits", fields{}),
 			from:      func(requested int) int { return requested }, pairs: func([][]int) {},
+			encode: withoutEmptyKeys,
 		}
 		n.on["send"] = func(m letter) { n.ok(m, fields{"offset": l.store(m)}) }
 		n.on["poll"] = l.poll
@@ -52,17 +56,21 @@ func (l *logNode) store(m letter) (offset int) {
 }
 
 func (l *logNode) poll(m letter) {
-	msgs := fields{}
+	msgs := map[string][][]int{}
 	for key, requested := range m.body.Get("offsets").Map() {
 		var pairs [][]int
 		for offset := max(l.from(int(requested.Int())), 0); offset < len(l.logs[key]); offset++ {
 			pairs = append(pairs, []int{offset, l.logs[key][offset]})
 		}
-		if l.pairs(pairs); pairs != nil {
-			msgs[key] = pairs
-		}
+		l.pairs(pairs)
+		msgs[key] = pairs
 	}
-	l.ok(m, fields{"msgs": msgs})
+	l.ok(m, fields{"msgs": l.encode(msgs)})
+}
+
+func withoutEmptyKeys(msgs map[string][][]int) any {
+	maps.DeleteFunc(msgs, func(_ string, pairs [][]int) bool { return len(pairs) == 0 })
+	return msgs
 }
 
 // atLeader makes n0 serve the given types of requests.
@@ -78,6 +86,12 @@ func (n *sketch) atLeader(kinds ...string) {
 var logsAtLeader = logging(func(l *logNode) {
 	l.atLeader("send", "poll", "commit_offsets", "list_committed_offsets")
 })
+
+// exclusivePolls omits the message at the requested offset.
+var exclusivePolls = logging(func(l *logNode) { l.from = func(o int) int { return o + 1 } })
+
+// localCommits shares its logs, but not its committed offsets.
+var localCommits = logging(func(l *logNode) { l.atLeader("send", "poll") })
 
 // copyingSends makes n0 accept all sends, and share each message once with its offset.
 func copyingSends(l *logNode) {
@@ -111,7 +125,7 @@ func TestAdviceOnLogs(t *testing.T) {
 	testAdvice(t, "kafka", []mistake{
 		{
 			name: "exclusive poll", options: one,
-			node:       logging(func(l *logNode) { l.from = func(o int) int { return o + 1 } }),
+			node:       exclusivePolls,
 			mendedNode: logsAtLeader,
 			rule:       "pollExcludesOffset", advice: `Include that offset`,
 			evidence: `offset 0\n.*poll: offsets {"\d":0.*\n.*\[\[1,2\]`,
@@ -235,7 +249,7 @@ func TestAdviceOnLogs(t *testing.T) {
 		},
 		{
 			name: "local commits", options: two,
-			node: logging(func(l *logNode) { l.atLeader("send", "poll") }),
+			node: localCommits,
 			mendedNode: logging(func(l *logNode) {
 				l.atLeader("send", "poll")
 				l.keepInKey("lin-kv", storeWithCas, "commit_offsets", "list_committed_offsets")

@@ -64,6 +64,37 @@ var floodingUntilAcknowledged = flooding(func(s *setNode) {
 	}
 })
 
+// keepingDuplicates stores a message again if gossip repeats it.
+var keepingDuplicates = flooding(func(s *setNode) {
+	store := s.on["gossip"]
+	s.on["gossip"] = func(m letter) {
+		if slices.Contains(s.has, m.int("message")) {
+			s.has = append(s.has, m.int("message"))
+		}
+		store(m)
+	}
+})
+
+// sharingSet returns a node that periodically sends its whole set to its peers, changed by a
+// mistake.
+func sharingSet(change func(*setNode)) func(*sketch) {
+	return func(n *sketch) {
+		s := newSetNode(n)
+		n.every(300*time.Millisecond, func() { n.tellPeers("state", fields{"all": s.has}) })
+		n.on["state"] = func(m letter) {
+			for _, message := range m.ints("all") {
+				s.add(message, m.src)
+			}
+		}
+		change(s)
+	}
+}
+
+// replaceSet is a mistake of sharingSet.
+func replaceSet(s *setNode) {
+	s.on["state"] = func(m letter) { s.has = append([]int{}, m.ints("all")...) }
+}
+
 // reachOthers is the advice for nodes that do not communicate.
 const reachOthers = `must reach the other nodes or a service`
 
@@ -241,32 +272,13 @@ func TestAdviceOnSets(t *testing.T) {
 			name: "list",
 			source: "https://dev.to/__solo__/i-used-gossip-glomers-to-learn-" +
 				"distributed-systems-from-zero-and-got-humbled-fast-3oj",
-			node: flooding(func(s *setNode) {
-				store := s.on["gossip"]
-				s.on["gossip"] = func(m letter) {
-					if slices.Contains(s.has, m.int("message")) {
-						s.has = append(s.has, m.int("message"))
-					}
-					store(m)
-				}
-			}),
+			node:       keepingDuplicates,
 			mendedNode: floodingOnce,
 			evidence:   `more than once(?s:.*)read_ok: messages`,
 		},
 		{
 			name: "replaces its set",
-			node: func(n *sketch) {
-				s := newSetNode(n)
-				n.every(300*time.Millisecond, func() { n.tellPeers("state", fields{"all": s.has}) })
-				n.on["state"] = func(m letter) {
-					if !n.mended {
-						s.has = []int{}
-					}
-					for _, message := range m.ints("all") {
-						s.add(message, m.src)
-					}
-				}
-			},
+			node: sharingSet(replaceSet), mendedNode: sharingSet(func(*setNode) {}),
 			rule: "setReplaced", advice: `take their union`, evidence: `state: all`,
 		},
 		{

@@ -72,15 +72,18 @@ func dirtyWrites(s sender) func(*sketch) {
 	}
 }
 
-// abortedReads aborts one transaction in a hundred, but keeps its writes.
-func abortedReads(n *sketch) {
-	r, count := newStampedRegisters(n, gossiping), 0
-	n.on["txn"] = func(m letter) {
-		done := r.commit(m.body.Get("txn").Array())
-		if count++; count%100 == 0 {
-			n.fail(m, 30)
-		} else {
-			n.ok(m, fields{"txn": done})
+// abortedReads aborts one transaction in so many, but keeps its writes.
+func abortedReads(period int) func(*sketch) {
+	return func(n *sketch) {
+		r, count := newStampedRegisters(n, gossiping), 0
+		n.on["txn"] = func(m letter) {
+			done := r.commit(m.body.Get("txn").Array())
+			count++
+			if count%period == 0 {
+				n.fail(m, 30)
+			} else {
+				n.ok(m, fields{"txn": done})
+			}
 		}
 	}
 }

@@ -94,7 +94,7 @@ var luckRows = slices.Concat(
 		faultyRow("6b", "dirty writes", dirtyWrites(backingOff(4*time.Second))),
 		faultyRow("6c", "dirty writes", dirtyWrites(backingOff(4*time.Second))),
 		luckyRow("6c", "dirty writes, sent only every 2 s", dirtyWrites(gossiping)),
-		faultyRow("6c", "dirty reads of aborted writes", abortedReads),
+		faultyRow("6c", "dirty reads of aborted writes", abortedReads(100)),
 		faultyRow("6c", "dirty reads of intermediate writes", intermediateReads),
 		correctRow("6b", "whole transactions, sent at once",
 			registersReplica(backingOff(4*time.Second))),

@@ -1,10 +1,9 @@
-// Package benchtest helps to test workloads. It runs a workload against an in-memory cluster, in
-// virtual time, and checks the history.
+// Package benchtest helps to test workloads. It checks histories from files and from stubs.
+// TestCatalog in package systemtest runs each workload on correct and faulty nodes.
 package benchtest
 
 import (
 	"bytes"
-	"errors"
 	"io"
 	"maps"
 	"testing"
@@ -16,34 +15,37 @@ import (
 	"maelraft/internal/bench/workload"
 )
 
-// Judge runs a test and returns the checker's result. It also verifies two rules for all workloads:
-// every anomaly has a Meaning, and a history gets the same result after a round trip through a
-// file.
+// Judge runs a test in virtual time, and returns the result of Record.
 func Judge(
 	t *testing.T, c load.Cluster, create func(nodes []string) workload.Workload, o load.Options,
 ) (r checker.Result) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		var file bytes.Buffer
-		header := history.Header{Workload: o.Workload, Nodes: c.Nodes(), Seed: o.Seed}
-		out := history.NewWriter(&file, header)
-		w := create(c.Nodes())
-		record := history.NewRecorder(out.Write)
-		if memory, ok := c.(*Cluster); ok {
-			defer memory.busy.Wait() // virtual time stops when the test function returns
-			if memory.OnStart != nil {
-				memory.OnStart(record, o.Seed)
-			}
-		}
-		h, err := load.New(c, w, o, record).Drive(t.Context())
-		if _, ok := errors.AsType[*workload.Malformed](err); err != nil && !ok {
-			t.Fatal(err)
-		}
-		r = check(w, h)
-		again := Read(t, &file, create)
-		compare(t, "official", r.Official, again.Official)
-		compare(t, "strict", r.Strict, again.Strict)
+		r = Record(t, c.Nodes(), create, func(w workload.Workload, to *history.Recorder) error {
+			_, err := load.New(c, w, o, to).Drive(t.Context())
+			return err
+		})
 	})
+	return r
+}
+
+// Record checks the history that drive records. It also verifies two rules for all workloads:
+// every anomaly has a Meaning, and a history gets the same result after a round trip through a
+// file.
+func Record(
+	t *testing.T, nodes []string, create func(nodes []string) workload.Workload,
+	drive func(workload.Workload, *history.Recorder) error,
+) checker.Result {
+	t.Helper()
+	var file bytes.Buffer
+	header := history.Header{Workload: "test", Nodes: nodes}
+	w, recorder := create(nodes), history.NewRecorder(history.NewWriter(&file, header).Write)
+	if err := drive(w, recorder); err != nil {
+		t.Fatal(err)
+	}
+	r, again := check(w, recorder.History(header)), Read(t, &file, create)
+	compare(t, "official", r.Official, again.Official)
+	compare(t, "strict", r.Strict, again.Strict)
 	return r
 }
 

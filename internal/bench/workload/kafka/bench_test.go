@@ -15,6 +15,14 @@ import (
 	"maelraft/internal/bench/workload/kafka"
 )
 
+// request has the fields of all types of request.
+type request struct {
+	Key     string
+	Msg     json.RawMessage
+	Offsets map[string]int64
+	Keys    []string
+}
+
 // memory is a fast and correct single node. With forgets, every second message overwrites the
 // previous one.
 type memory struct {

@@ -17,6 +17,20 @@ import (
 	"maelraft/internal/testkit/short"
 )
 
+// withModel returns a workload that checks against the given model.
+func withModel(
+	m isolation.Model, registers bool, writesPerKey int,
+) func([]string) workload.Workload {
+	return func([]string) workload.Workload {
+		o := txn.Defaults()
+		o.Models, o.WritesPerKey = []isolation.Model{m}, writesPerKey
+		if registers {
+			return txn.RWRegister(o)
+		}
+		return txn.ListAppend(o)
+	}
+}
+
 // A reply must repeat the request, with the results of the reads. Maelstrom accepts any reply
 // with the functions of the workload.
 func TestReplyMustMatchRequest(t *testing.T) {

@@ -5,9 +5,7 @@ import (
 	"encoding/json"
 	"maps"
 	"slices"
-	"sync"
 
-	"maelraft/internal/bench/history"
 	"maelraft/internal/bench/workload"
 )
 
@@ -15,20 +13,17 @@ import (
 // becomes an error reply. After any other error, the client gets no reply.
 type Node func(kind string, body []byte) (workload.Fields, error)
 
-// Cluster is a set of nodes by name.
+// Cluster is a stub for tests of clients. It has no network and no faults: a request is a call of
+// a Node.
 type Cluster struct {
 	Members map[string]Node
-	// OnStart and OnHeal are called when the test starts and when its faults heal. They may be nil.
-	OnStart func(record *history.Recorder, seed uint64)
-	OnHeal  func()
-
-	busy sync.WaitGroup // running handlers, including those whose client timed out
+	OnHeal  func() // may be nil
 }
 
 // Nodes returns the names of the nodes.
 func (c *Cluster) Nodes() []string { return slices.Sorted(maps.Keys(c.Members)) }
 
-// Heal ends the faults.
+// Heal calls OnHeal.
 func (c *Cluster) Heal(context.Context) error {
 	if c.OnHeal != nil {
 		c.OnHeal()
@@ -36,21 +31,17 @@ func (c *Cluster) Heal(context.Context) error {
 	return nil
 }
 
-// Connect returns a connection to a node. The connection adds no delay.
+// Connect returns a connection to a node. The connection adds no delay, but a client that has
+// timed out still waits for the Node to return.
 func (c *Cluster) Connect(node string) (string, workload.RoundTrip) {
 	return "", func(ctx context.Context, request []byte) ([]byte, error) {
-		replies := make(chan []byte, 1)
-		c.busy.Go(func() {
-			if reply := c.ask(node, request); reply != nil {
-				replies <- reply
-			}
-		})
-		select {
-		case reply := <-replies:
+		reply := c.ask(node, request)
+		isLate := ctx.Err() != nil
+		if reply != nil && !isLate {
 			return reply, nil
-		case <-ctx.Done():
-			return nil, ctx.Err()
 		}
+		<-ctx.Done()
+		return nil, ctx.Err()
 	}
 }
 
