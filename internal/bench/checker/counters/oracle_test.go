@@ -15,12 +15,10 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
 	"maelraft/internal/bench/checker"
-	"maelraft/internal/bench/checker/counters"
 	"maelraft/internal/bench/checker/oracletest"
 	"maelraft/internal/bench/history"
 	"maelraft/internal/testkit/short"
@@ -29,34 +27,29 @@ import (
 // oracle searches for an execution of the model that explains a run.
 type oracle struct {
 	*run
-	served []counters.Read // the successful reads that it must explain
+	served []drawnRead // the successful reads that it must explain
 	// isWeak lets a read include a part of an add. It also lets an incarnation of its own serve a
 	// read that is in progress during a kill, or that returns after a negative add was invoked.
 	isWeak bool
 }
 
-func newOracle(r *run) oracle {
-	return oracle{run: r, served: slices.DeleteFunc(slices.Clone(r.reads),
-		func(read counters.Read) bool { return read.Outcome != history.OK })}
-}
+func (o oracle) IsLegal() bool { return o.AllRespond() && o.canAssign(nil) }
 
-func (o oracle) isLegal() bool { return o.allRespond() && o.canAssign(nil) }
-
-// mayPass reports whether each final read is legal by itself, and each pair of reads weakly legal.
-func (o oracle) mayPass() bool {
+// MayPass reports whether each final read is legal by itself, and each pair of reads weakly legal.
+func (o oracle) MayPass() bool {
 	for i, r := range o.served {
-		alone := oracle{run: o.run, served: []counters.Read{r}, isWeak: r.Phase != history.Final}
+		alone := oracle{run: o.run, served: []drawnRead{r}, isWeak: r.Phase != history.Final}
 		if !alone.canAssign(nil) {
 			return false
 		}
 		for _, earlier := range o.served[:i] {
-			pair := oracle{run: o.run, served: []counters.Read{earlier, r}, isWeak: true}
+			pair := oracle{run: o.run, served: []drawnRead{earlier, r}, isWeak: true}
 			if !pair.canAssign(nil) {
 				return false
 			}
 		}
 	}
-	return o.allRespond()
+	return o.AllRespond()
 }
 
 // canAssign tries each incarnation for each read after those that have one.
@@ -66,9 +59,9 @@ func (o oracle) canAssign(incarnations []int) bool {
 		return o.canSum(incarnations)
 	}
 	r := o.served[i]
-	first, last := o.incarnation(r.Node, r.Invoked), o.incarnation(r.Node, r.Returned)
-	followsDecrement := slices.ContainsFunc(o.adds, func(a counters.Add) bool {
-		return a.Delta < 0 && a.Outcome != history.Fail && a.Invoked.Index < r.Returned.Index
+	first, last := o.Incarnation(r.Node, r.Invoked), o.Incarnation(r.Node, r.Returned)
+	followsDecrement := slices.ContainsFunc(o.Adds, func(a oracletest.Add) bool {
+		return a.Value < 0 && a.Outcome != history.Fail && a.Invoked.Index < r.Returned.Index
 	})
 	if o.isWeak && (first < last || followsDecrement) {
 		first, last = -1-i, -1-i
@@ -93,15 +86,15 @@ type term struct {
 // canSum reports whether some choice for each add gives every read its value.
 func (o oracle) canSum(incarnations []int) bool {
 	var terms []term
-	for _, a := range o.adds {
-		if a.Outcome == history.Fail || a.Delta == 0 {
+	for _, a := range o.Adds {
+		if a.Outcome == history.Fail || a.Value == 0 {
 			continue
 		}
 		parts := 1
 		if o.isWeak {
-			parts = max(a.Delta, -a.Delta)
+			parts = max(a.Value, -a.Value)
 		}
-		one := term{a.Delta / parts, o.choices(a, incarnations)}
+		one := term{a.Value / parts, o.choices(a, incarnations)}
 		terms = append(terms, slices.Repeat([]term{one}, parts)...)
 	}
 	var values []int
@@ -135,9 +128,9 @@ func explains(terms []term, values []int, tried map[string]bool) bool {
 }
 
 // choices tries each moment for an add, and each set of the reads that may then include it.
-func (o oracle) choices(a counters.Add, incarnations []int) (all []readSet) {
-	moments := []history.Moment{a.Returned, {Index: o.events + 1, Time: time.Hour}} // or never
-	for _, r := range o.reads {
+func (o oracle) choices(a oracletest.Add, incarnations []int) (all []readSet) {
+	moments := []history.Moment{a.Returned, {Index: o.Events + 1, Time: time.Hour}} // or never
+	for _, r := range o.Reads {
 		moments = append(moments, r.Invoked, r.Returned)
 	}
 	for _, at := range moments {
@@ -158,7 +151,7 @@ func (o oracle) choices(a counters.Add, incarnations []int) (all []readSet) {
 // readersAt returns the reads that may and must include an add that takes effect just before the
 // event at a moment.
 func (o oracle) readersAt(at history.Moment) (may, must readSet) {
-	isLate := slices.ContainsFunc(o.reads, func(r counters.Read) bool {
+	isLate := slices.ContainsFunc(o.Reads, func(r drawnRead) bool {
 		return r.Phase == history.Final && r.Invoked.Index < at.Index
 	})
 	for i, r := range o.served {
@@ -193,71 +186,30 @@ func (o oracle) isKept(including readSet, incarnations []int) bool {
 	return true
 }
 
-// incarnation counts the kills of a node before a moment.
-func (o oracle) incarnation(node string, at history.Moment) (kills int) {
-	for _, n := range o.Notes {
-		if n.Index < at.Index && strings.Contains(string(n.Value), node) {
-			kills++
-		}
-	}
-	return kills
-}
-
-func (o oracle) allRespond() bool {
-	return o.Incomplete != "" || !slices.ContainsFunc(o.reads, func(asked counters.Read) bool {
-		return asked.Phase == history.Final && asked.Code != history.Stopped &&
-			!slices.ContainsFunc(o.served, func(r counters.Read) bool {
-				return r.Phase == history.Final && r.Node == asked.Node
-			})
-	})
-}
-
-// showsConvergence reports whether the run has a final read, and an add that did not fail.
-func (o oracle) showsConvergence() bool {
-	isFinal := func(r counters.Read) bool { return r.Phase == history.Final }
-	mayCount := func(a counters.Add) bool { return a.Outcome != history.Fail }
-	return slices.ContainsFunc(o.served, isFinal) && slices.ContainsFunc(o.adds, mayCount)
+// ShowsConvergence reports whether the run has a final read, and an add that did not fail.
+func (o oracle) ShowsConvergence() bool {
+	isFinal := func(r drawnRead) bool { return r.Phase == history.Final }
+	mayCount := func(a oracletest.Add) bool { return a.Outcome != history.Fail }
+	return slices.ContainsFunc(o.served, isFinal) && slices.ContainsFunc(o.Adds, mayCount)
 }
 
 func TestOracle(t *testing.T) {
 	t.Parallel()
-	count := max(short.Runs(15_000), 3000)
-	oracletest.Compare(t, "Counters", count, func(draws *rand.Rand) oracletest.Case {
-		r := drawRun(draws)
-		if draws.IntN(5) == 0 {
-			r = r.prefix(r.events - draws.IntN(r.events/3+1))
-		}
-		o := newOracle(r)
-		c := oracletest.Case{Legal: o.isLegal(), Strict: r.check().Strict, History: r}
-		isValid := c.Strict.Verdict == checker.Valid
-		if c.Legal && c.Strict.Verdict != checker.Invalid && isValid != o.showsConvergence() {
-			t.Fatalf("a legal history is %s:\n%v", c.Strict.Verdict, r)
-		}
-		c.MayPass = !c.Legal && c.Strict.Verdict != checker.Invalid && o.mayPass()
-		return c
+	subject.Compare(t, "Counters", max(short.Runs(15_000), 3000), func(r *run) oracletest.Oracle {
+		return oracle{run: r, served: r.Served()}
 	})
 }
 
 func TestNoPrefixOfAValidHistoryIsInvalid(t *testing.T) {
 	t.Parallel()
-	for seed := range short.Runs[uint64](10_000) {
-		r := drawRun(rand.New(rand.NewPCG(seed, 0)))
-		if r.check().Strict.Verdict != checker.Valid {
-			continue
-		}
-		for events := range r.events {
-			if found := r.prefix(events).check().Strict; found.Verdict == checker.Invalid {
-				t.Fatalf("seed %d: the first %d events have %v:\n%v", seed, events, found.Counts, r)
-			}
-		}
-	}
+	subject.CheckPrefixes(t, short.Runs[uint64](10_000))
 }
 
 func TestStrictRejectsWhatMaelstromRejects(t *testing.T) {
 	t.Parallel()
 	rejected := 0
 	for seed := range uint64(2000) {
-		r := drawRun(rand.New(rand.NewPCG(seed, 0))).check()
+		r := check(drawRun(rand.New(rand.NewPCG(seed, 0))))
 		if r.Official.Verdict != checker.Invalid {
 			continue
 		}

@@ -1,5 +1,6 @@
 // Package oracletest compares a checker with an oracle on drawn histories. An oracle is a search
-// that follows the definition of a model, and shares no code with the checker.
+// that follows the definition of a model, and shares no code with the checker. The package also
+// has the generator that the tests of counters and sets share.
 package oracletest
 
 import (

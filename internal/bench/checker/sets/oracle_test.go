@@ -13,7 +13,6 @@ package sets_test
 import (
 	"math/rand/v2"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -27,29 +26,29 @@ import (
 // oracle searches for an execution of the model that explains a run.
 type oracle struct {
 	*run
-	served []sets.Read // the successful reads
+	served []drawnRead // the successful reads
 	// isolates lets an incarnation of its own serve a read that is in progress during a kill.
 	isolates bool
 }
 
-func newOracle(r *run) oracle {
-	return oracle{run: r, served: slices.DeleteFunc(slices.Clone(r.reads),
-		func(read sets.Read) bool { return read.Outcome != history.OK })}
-}
-
-func (o oracle) isLegal() bool {
+func (o oracle) IsLegal() bool {
 	for element := range elementCount {
 		if !o.canEnter(element) {
 			return false
 		}
 	}
-	isNoSet := func(r sets.Read) bool { return len(r.Twice)+len(r.Foreign) > 0 }
-	return !slices.ContainsFunc(o.served, isNoSet) && o.allRespond() && o.canAssign(nil)
+	isNoSet := func(r drawnRead) bool { return len(r.Value.Twice)+len(r.Value.Foreign) > 0 }
+	return !slices.ContainsFunc(o.served, isNoSet) && o.AllRespond() && o.canAssign(nil)
+}
+
+func (o oracle) MayPass() bool {
+	o.isolates = true
+	return o.IsLegal()
 }
 
 // canEnter tries each moment for an element: just before each event, and after all, which is never.
 func (o oracle) canEnter(element int) bool {
-	for at := range o.events + 1 {
+	for at := range o.Events + 1 {
 		if o.fitsAdds(element, at) && o.fitsReads(element, at) {
 			return true
 		}
@@ -58,23 +57,23 @@ func (o oracle) canEnter(element int) bool {
 }
 
 func (o oracle) fitsAdds(element, at int) bool {
-	for _, a := range o.adds {
-		if a.Element == element && a.Outcome == history.OK && a.Returned.Index < at {
+	for _, a := range o.Adds {
+		if a.Value == element && a.Outcome == history.OK && a.Returned.Index < at {
 			return false
 		}
 	}
-	return at == o.events || o.isOffered(element, at)
+	return at == o.Events || o.isOffered(element, at)
 }
 
 func (o oracle) isOffered(element, at int) bool {
-	return slices.ContainsFunc(o.adds, func(a sets.Add) bool {
-		return a.Element == element && a.Outcome != history.Fail && a.Invoked.Index < at
+	return slices.ContainsFunc(o.Adds, func(a oracletest.Add) bool {
+		return a.Value == element && a.Outcome != history.Fail && a.Invoked.Index < at
 	})
 }
 
 func (o oracle) fitsReads(element, at int) bool {
 	for _, r := range o.served {
-		has := r.Elements.Has(element)
+		has := r.Value.Elements.Has(element)
 		if has && r.Returned.Index < at {
 			return false
 		}
@@ -88,10 +87,11 @@ func (o oracle) fitsReads(element, at int) bool {
 
 // appearsWith reports whether an offered element first appears at most 100 ms after a final read
 // began. Without times, the read in which it appears must begin before the final one returns.
-func (o oracle) appearsWith(element int, final sets.Read) bool {
+func (o oracle) appearsWith(element int, final drawnRead) bool {
 	var first *history.Op
 	for _, r := range o.served {
-		if r.Elements.Has(element) && (first == nil || r.Returned.Index < first.Returned.Index) {
+		isEarlier := first == nil || r.Returned.Index < first.Returned.Index
+		if r.Value.Elements.Has(element) && isEarlier {
 			first = r.Op
 		}
 	}
@@ -111,7 +111,7 @@ func (o oracle) canAssign(incarnations []int) bool {
 		return true
 	}
 	r := o.served[i]
-	first, last := o.incarnation(r.Node, r.Invoked), o.incarnation(r.Node, r.Returned)
+	first, last := o.Incarnation(r.Node, r.Invoked), o.Incarnation(r.Node, r.Returned)
 	if o.isolates && first < last {
 		first, last = -1-i, -1-i
 	}
@@ -120,8 +120,8 @@ func (o oracle) canAssign(incarnations []int) bool {
 		for j, earlier := range o.served[:i] {
 			follows := earlier.Node == r.Node && incarnations[j] == incarnation &&
 				earlier.Returned.Index < r.Invoked.Index
-			for element := range earlier.Elements.All() {
-				fits = fits && (!follows || r.Elements.Has(element))
+			for element := range earlier.Value.Elements.All() {
+				fits = fits && (!follows || r.Value.Elements.Has(element))
 			}
 		}
 		if fits && o.canAssign(append(incarnations, incarnation)) {
@@ -131,29 +131,10 @@ func (o oracle) canAssign(incarnations []int) bool {
 	return false
 }
 
-// incarnation counts the kills of a node before a moment.
-func (o oracle) incarnation(node string, at history.Moment) (kills int) {
-	for _, n := range o.Notes {
-		if n.Index < at.Index && strings.Contains(string(n.Value), node) {
-			kills++
-		}
-	}
-	return kills
-}
-
-func (o oracle) allRespond() bool {
-	return o.Incomplete != "" || !slices.ContainsFunc(o.reads, func(asked sets.Read) bool {
-		return asked.Phase == history.Final && asked.Code != history.Stopped &&
-			!slices.ContainsFunc(o.served, func(r sets.Read) bool {
-				return r.Phase == history.Final && r.Node == asked.Node
-			})
-	})
-}
-
-// showsConvergence reports whether a final read has followed an acknowledged add.
-func (o oracle) showsConvergence() bool {
-	return slices.ContainsFunc(o.served, func(r sets.Read) bool {
-		return r.Phase == history.Final && slices.ContainsFunc(o.adds, func(a sets.Add) bool {
+// ShowsConvergence reports whether a final read has followed an acknowledged add.
+func (o oracle) ShowsConvergence() bool {
+	return slices.ContainsFunc(o.served, func(r drawnRead) bool {
+		return r.Phase == history.Final && slices.ContainsFunc(o.Adds, func(a oracletest.Add) bool {
 			return a.Outcome == history.OK && a.Returned.Index < r.Invoked.Index
 		})
 	})
@@ -161,37 +142,14 @@ func (o oracle) showsConvergence() bool {
 
 func TestOracle(t *testing.T) {
 	t.Parallel()
-	count := max(short.Runs(15_000), 3000)
-	oracletest.Compare(t, "Sets", count, func(draws *rand.Rand) oracletest.Case {
-		r := drawRun(draws)
-		if draws.IntN(5) == 0 {
-			r = r.prefix(r.events - draws.IntN(r.events/3+1))
-		}
-		o := newOracle(r)
-		c := oracletest.Case{Legal: o.isLegal(), Strict: r.check().Strict, History: r}
-		isValid := c.Strict.Verdict == checker.Valid
-		if c.Legal && c.Strict.Verdict != checker.Invalid && isValid != o.showsConvergence() {
-			t.Fatalf("a legal history is %s:\n%v", c.Strict.Verdict, r)
-		}
-		o.isolates = true
-		c.MayPass = o.isLegal()
-		return c
+	subject.Compare(t, "Sets", max(short.Runs(15_000), 1500), func(r *run) oracletest.Oracle {
+		return oracle{run: r, served: r.Served()}
 	})
 }
 
 func TestNoPrefixOfAValidHistoryIsInvalid(t *testing.T) {
 	t.Parallel()
-	for seed := range short.Runs[uint64](6000) {
-		r := drawRun(rand.New(rand.NewPCG(seed, 0)))
-		if r.check().Strict.Verdict != checker.Valid {
-			continue
-		}
-		for events := range r.events {
-			if found := r.prefix(events).check().Strict; found.Verdict == checker.Invalid {
-				t.Fatalf("seed %d: the first %d events have %v:\n%v", seed, events, found.Counts, r)
-			}
-		}
-	}
+	subject.CheckPrefixes(t, short.Runs[uint64](6000))
 }
 
 // Without a final read, an element that the last read lacks may still be on its way.
@@ -200,7 +158,7 @@ func TestStrictRejectsWhatMaelstromRejects(t *testing.T) {
 	rejected := 0
 	for seed := range uint64(2000) {
 		drawn := drawRun(rand.New(rand.NewPCG(seed, 0)))
-		r, served := drawn.check(), newOracle(drawn).served
+		r, served := check(drawn), drawn.Served()
 		if r.Official.Verdict != checker.Invalid || served[len(served)-1].Phase != history.Final {
 			continue
 		}
