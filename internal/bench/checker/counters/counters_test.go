@@ -11,6 +11,7 @@ import (
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/checker/counters"
 	"maelraft/internal/bench/history"
+	"maelraft/internal/testkit/short"
 )
 
 // op returns an operation that takes one millisecond.
@@ -24,7 +25,7 @@ func TestOfficialReading(t *testing.T) {
 	t.Parallel()
 	draws := rand.New(rand.NewPCG(1, 1))
 	outcomes := []history.Outcome{history.OK, history.Fail, history.Info}
-	for range 200 {
+	for range max(short.Runs(200), 40) {
 		var adds []counters.Add
 		possible := map[int]bool{0: true}
 		for i := range draws.IntN(8) {

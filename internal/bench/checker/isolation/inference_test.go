@@ -8,6 +8,7 @@ import (
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/checker/isolation"
 	"maelraft/internal/bench/history"
+	"maelraft/internal/testkit/short"
 )
 
 const (
@@ -398,8 +399,11 @@ func TestInferredOrdersCountAfterLimitOfVisibility(t *testing.T) {
 	if got, class := c.CheckAndClassify(all); class.Strongest != nil {
 		t.Errorf("%s has the classification %+v", got.Verdict, class)
 	}
-	all = append(all, inferenceNamed("a write skew rests on a chain of reads")...)
-	if got := check(isolation.Serializable, all); got.Counts[isolation.WriteSkew] != 1 {
-		t.Errorf("%s: %v", got.Verdict, got.Counts)
-	}
+	t.Run("write skew", func(t *testing.T) {
+		short.Skip(t, spendsBudget)
+		all = append(all, inferenceNamed("a write skew rests on a chain of reads")...)
+		if got := check(isolation.Serializable, all); got.Counts[isolation.WriteSkew] != 1 {
+			t.Errorf("%s: %v", got.Verdict, got.Counts)
+		}
+	})
 }

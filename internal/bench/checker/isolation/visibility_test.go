@@ -146,14 +146,32 @@ func TestCausalStoreIsValid(t *testing.T) {
 	}
 }
 
-// Each transaction of a long chain misses the first write of all, so each search covers the whole
-// chain. Only a model that has no other search is then unknown.
-func TestVisibilityLimit(t *testing.T) {
+// spendsBudget is why a short run has few checks that reach the limit of visibility.
+const spendsBudget = "each search spends a budget of ten million steps"
+
+// staleChain returns a long chain of transactions that all miss the first write, so that each
+// search covers the whole chain.
+func staleChain() transactions {
 	all := transactions{txn(0, 9, w(0, 1)), txn(0, 9, w(1, 1))}
 	for key := 1; key < 3500; key++ {
 		all = append(all, txn(0, 9, null(0), single(key, 1), w(key+1, 1)))
 	}
-	all = append(all, txn(0, 9, null(0))) // the last search is short
+	return append(all, txn(0, 9, null(0))) // the last search is short
+}
+
+// A lost update leaves only models that depend on the search.
+func TestClassificationAtLimitOfVisibility(t *testing.T) {
+	lostUpdate := transactions{txn(0, 9, null(-1), w(-1, 1)), txn(0, 9, null(-1), w(-1, 2))}
+	got := classify(isolation.Checker{}, slices.Concat(staleChain(), lostUpdate))
+	if got.IsExact || !slices.Equal(got.Strongest, []isolation.Model{"read-atomic"}) {
+		t.Errorf("the history satisfies %v, exactly: %v", got.Strongest, got.IsExact)
+	}
+}
+
+// At the limit, only a model that has no other search is unknown.
+func TestVisibilityLimit(t *testing.T) {
+	short.Skip(t, spendsBudget)
+	all := staleChain()
 	want := map[isolation.Model]checker.Verdict{
 		"read-atomic": checker.Valid, "causal-cerone": checker.Unknown,
 		isolation.Serializable: checker.Valid,
@@ -163,12 +181,6 @@ func TestVisibilityLimit(t *testing.T) {
 		if got.Verdict != want[model] {
 			t.Errorf("%s: %s %v", model, got.Verdict, got.Counts)
 		}
-	}
-	// A lost update leaves only models that depend on the search.
-	lostUpdate := transactions{txn(0, 9, null(-1), w(-1, 1)), txn(0, 9, null(-1), w(-1, 2))}
-	got := classify(isolation.Checker{}, slices.Concat(all, lostUpdate))
-	if got.IsExact || !slices.Equal(got.Strongest, []isolation.Model{"read-atomic"}) {
-		t.Errorf("the history satisfies %v, exactly: %v", got.Strongest, got.IsExact)
 	}
 	// Two readers that depend on different writers of key -1 each read the other's value.
 	violation := transactions{

@@ -14,6 +14,7 @@ import (
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/checker/logs"
 	"maelraft/internal/bench/history"
+	"maelraft/internal/testkit/short"
 )
 
 // script builds a sequential history. Process p uses node n(p mod 2).
@@ -487,7 +488,7 @@ func TestTableQuotesLogAndPolls(t *testing.T) {
 
 // Check must not panic on any history.
 func TestNoHistoryPanics(t *testing.T) {
-	for seed := range uint64(500) {
+	for seed := range max(short.Runs[uint64](500), 100) {
 		draws := rand.New(rand.NewPCG(seed, 0))
 		offset := func() int64 {
 			return []int64{math.MinInt64, -1, 0, 1, 2, math.MaxInt64}[draws.IntN(6)]
@@ -526,5 +527,18 @@ func TestNoHistoryPanics(t *testing.T) {
 		}
 		logs.Check(*s)
 		logs.Check((*s)[1:])
+	}
+}
+
+func TestMoreUnacknowledgedLossesThanExamples(t *testing.T) {
+	s, polled := sent(0), "0a"
+	for i := range checker.MaxExamples + 1 {
+		value := string(rune('b' + i))
+		s.add(0, history.Info, history.Load, send(0, value))
+		polled += fmt.Sprint(" ", i+1, value)
+	}
+	r := logs.Check(*s.ok(0, assign, poll(polled)).end(0, rewind, poll("0a"))).Strict
+	if r.Counts[logs.Unseen] != checker.MaxExamples+1 || len(r.Anomalies) != checker.MaxExamples {
+		t.Errorf("%v, with %d examples", r.Counts, len(r.Anomalies))
 	}
 }

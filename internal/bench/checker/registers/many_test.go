@@ -9,6 +9,7 @@ import (
 
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/history"
+	"maelraft/internal/testkit/short"
 )
 
 // registerRun simulates clients of correct, instantaneous registers, so its history is linearizable
@@ -146,7 +147,8 @@ const perKey = 2000
 // operations.
 func TestManyOperations(t *testing.T) {
 	for unknown, perKey := range map[float64]int{0.005: perKey, 0.1: 200} {
-		if r := check(bigHistory(20_000, perKey, 10, unknown)); r.Official.Verdict != checker.Valid || r.Strict.Verdict != checker.Valid {
+		r := check(bigHistory(max(short.Runs(20_000), 2*perKey), perKey, 10, unknown))
+		if r.Official.Verdict != checker.Valid || r.Strict.Verdict != checker.Valid {
 			t.Errorf("%v: %v, %v", unknown, r.Official.Counts, r.Strict.Counts)
 		}
 	}

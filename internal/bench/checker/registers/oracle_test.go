@@ -79,7 +79,7 @@ func verdictOf(legal bool) checker.Verdict {
 // Both verdicts agree with the oracle. So does the search alone, which direct proofs often spare.
 func TestOracleOfRegisters(t *testing.T) {
 	t.Parallel()
-	count := max(short.Runs(5000), 1000) // make guards uses the short run
+	count := max(short.Runs(5000), 300) // make guards uses the short run
 	oracletest.Compare(t, "Registers", count, func(draws *rand.Rand) oracletest.Case {
 		ops := drawHistory(draws)
 		r := check(ops)

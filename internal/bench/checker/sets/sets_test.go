@@ -11,6 +11,7 @@ import (
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/checker/sets"
 	"maelraft/internal/bench/history"
+	"maelraft/internal/testkit/short"
 )
 
 // op returns an operation between two event indexes. Events are one millisecond apart.
@@ -73,7 +74,7 @@ func classifyNaively(a sets.Add, reads []sets.Read) string {
 func TestOfficialReading(t *testing.T) {
 	t.Parallel()
 	draws := rand.New(rand.NewPCG(1, 1))
-	for range 2000 {
+	for range max(short.Runs(2000), 300) {
 		adds, reads := drawHistory(draws)
 		count := map[string]float64{}
 		longest := 0
@@ -216,13 +217,12 @@ func TestForgottenElementIsReportedOnce(t *testing.T) {
 	}
 }
 
-// crowded returns a history of 60,000 operations at 25 nodes.
-func crowded(lag int) (h *history.History, adds []sets.Add, reads []sets.Read) {
+// crowded returns a history of many operations at 25 nodes.
+func crowded(ops, lag int) (h *history.History, adds []sets.Add, reads []sets.Read) {
 	h = &history.History{}
 	for i := range 25 {
 		h.Nodes = append(h.Nodes, fmt.Sprint("n", i))
 	}
-	const ops = 60_000
 	for i := range ops {
 		node, phase := h.Nodes[i%25], history.Load
 		if i >= ops-25 {
@@ -248,7 +248,7 @@ func crowded(lag int) (h *history.History, adds []sets.Add, reads []sets.Read) {
 // A large valid history is checked correctly and quickly.
 func TestManyReads(t *testing.T) {
 	t.Parallel()
-	h, adds, reads := crowded(0)
+	h, adds, reads := crowded(short.Runs(60_000), 0)
 	r := sets.Check(h, "element", adds, reads)
 	if median, _ := r.Figure(sets.MedianLatency); r.Official.Verdict != checker.Valid || r.Strict.Verdict != checker.Valid || median != 0 {
 		t.Errorf("%+v", r)
@@ -257,7 +257,7 @@ func TestManyReads(t *testing.T) {
 
 func BenchmarkCheck(b *testing.B) {
 	for _, lag := range []int{0, 2} {
-		h, adds, reads := crowded(lag)
+		h, adds, reads := crowded(60_000, lag)
 		b.Run(fmt.Sprint("lag ", lag), func(b *testing.B) {
 			for b.Loop() {
 				sets.Check(h, "element", slices.Clone(adds), slices.Clone(reads))
@@ -372,9 +372,13 @@ func TestFaultFreeLossIsReportedFirst(t *testing.T) {
 func TestNoFinalReadIsTheCause(t *testing.T) {
 	h := &history.History{Nodes: []string{"n0"}}
 	adds := []sets.Add{{Op: op("n0", history.Load, history.OK, 0, 1), Element: 1}}
-	r := sets.Check(h, "element", adds, nil).Strict
+	both := sets.Check(h, "element", adds, nil)
+	r := both.Strict
 	if r.Verdict != checker.Unknown || !strings.Contains(fmt.Sprint(r.Doubts), "no final read") {
 		t.Errorf("%+v", r)
+	}
+	if both.Official.Verdict != checker.Unknown {
+		t.Errorf("officially %+v", both.Official)
 	}
 }
 

@@ -20,7 +20,10 @@ func TestOracleOfRegisters(t *testing.T) { compareWithOracle(t, "Transactional r
 func compareWithOracle(t *testing.T, name string, registers bool) {
 	t.Parallel()
 	models := slices.Sorted(maps.Keys(definitions))
-	count := max(short.Runs(7500), 2500)
+	count := max(short.Runs(7500), 1000)
+	if registers {
+		count = max(count, 2500) // make guards needs some rare histories
+	}
 	oracletest.Compare(t, name, count, func(draws *rand.Rand) oracletest.Case {
 		model := models[draws.IntN(len(models))]
 		s := drawSample(draws, definitions[model], registers)
