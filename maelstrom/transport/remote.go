@@ -16,8 +16,6 @@ import (
 	"time"
 
 	official "github.com/jepsen-io/maelstrom/demo/go"
-	"github.com/prometheus/common/expfmt"
-	"github.com/prometheus/common/model"
 
 	"maelraft/internal/base/jsonl"
 	"maelraft/internal/base/sockets"
@@ -185,29 +183,6 @@ func (r *Remote) Faults(ctx context.Context) (f Faults, err error) {
 	}
 	err = json.Unmarshal(answer, &f)
 	return f, err
-}
-
-// Messages returns how many messages the node has sent to its peers since it started, by type.
-func (r *Remote) Messages(ctx context.Context) (map[string]int, error) {
-	answer, status, err := r.Request(ctx, http.MethodGet, "/metrics", nil)
-	if err != nil {
-		return nil, err
-	}
-	if !strings.HasPrefix(status, "200") {
-		return nil, responseError(r.url+"/metrics", status, answer)
-	}
-	parser := expfmt.NewTextParser(model.UTF8Validation)
-	families, err := parser.TextToMetricFamilies(bytes.NewReader(append(answer, '\n')))
-	if err != nil {
-		return nil, err
-	}
-	sent := map[string]int{}
-	for _, m := range families[backend.MessagesMetric].GetMetric() {
-		for _, label := range m.GetLabel() {
-			sent[label.GetValue()] = int(m.GetCounter().GetValue())
-		}
-	}
-	return sent, nil
 }
 
 // do returns the JSON object with which the node responds.

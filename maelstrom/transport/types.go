@@ -6,6 +6,9 @@ import (
 	"maelraft/maelstrom/internal/backend"
 )
 
+// MessagesMetric is the counter in GET /metrics of the messages to peers. Its label is their type.
+const MessagesMetric = backend.MessagesMetric
+
 // Status is the response to GET /status.
 type Status struct {
 	Cluster string                        `json:"cluster"`

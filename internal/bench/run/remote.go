@@ -1,12 +1,18 @@
 package run
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"slices"
+	"strings"
 	"sync"
 	"time"
+
+	"github.com/prometheus/common/expfmt"
+	"github.com/prometheus/common/model"
 
 	"maelraft/internal/bench/cluster/clock"
 	"maelraft/internal/bench/cluster/network"
@@ -40,7 +46,27 @@ const reachLimit, reachPause = 5 * time.Second, 100 * time.Millisecond
 func (r *remote) countMessages() []map[string]int {
 	sent := make([]map[string]int, len(r.nodes))
 	for i, n := range r.nodes {
-		sent[i], _ = n.Messages(context.Background())
+		sent[i] = messagesOf(n)
+	}
+	return sent
+}
+
+// messagesOf reads a node's entry for countMessages from its metrics.
+func messagesOf(n *transport.Remote) map[string]int {
+	page, status, err := n.Request(context.Background(), http.MethodGet, "/metrics", nil)
+	if err != nil || !strings.HasPrefix(status, "200") {
+		return nil
+	}
+	parser := expfmt.NewTextParser(model.UTF8Validation)
+	families, err := parser.TextToMetricFamilies(bytes.NewReader(append(page, '\n')))
+	if err != nil {
+		return nil
+	}
+	sent := map[string]int{}
+	for _, m := range families[transport.MessagesMetric].GetMetric() {
+		for _, label := range m.GetLabel() {
+			sent[label.GetValue()] = int(m.GetCounter().GetValue())
+		}
 	}
 	return sent
 }

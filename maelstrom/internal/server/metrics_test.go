@@ -10,18 +10,6 @@ import (
 	"maelraft/maelstrom/internal/server/mesh"
 )
 
-// A tester can read how many messages the nodes have sent to each other.
-func TestRemoteMessages(t *testing.T) {
-	inCluster(t, 3, nil, func(c *testCluster) {
-		for range 3 {
-			c.ask("n1", `{"type":"echo","via":"n2"}`, 200, "")
-		}
-		if sent, err := c.remotes()[0].Messages(c.Context()); err != nil || len(sent) != 1 || sent["echo"] != 3 {
-			t.Errorf("%v, %v", sent, err)
-		}
-	})
-}
-
 // The requests, messages and links of any program are counted, including rejected requests.
 func TestMetricsOfPrograms(t *testing.T) {
 	inCluster(t, 3, nil, func(c *testCluster) {
