@@ -174,14 +174,14 @@ func (m *member[C, R]) abortWork() {
 	}
 }
 
-// view returns the node's state as of the batch that it is processing. Input that a busy node has
-// received since is left out, because it has been neither written nor sent.
-func (m *member[C, R]) view() raft.View {
-	v := m.node.View()
-	if m.work != nil && m.work.batch != nil {
-		applied := v.Applied
-		v = *m.work.batch
-		v.Applied = applied
+// view returns the node's state as of the batch that it is processing, given its current state.
+// Input that a busy node has received since is left out, because it has been neither written nor
+// sent.
+func (m *member[C, R]) view(now *raft.View) *raft.View {
+	if m.work == nil || m.work.batch == nil {
+		return now
 	}
-	return v
+	v := *m.work.batch
+	v.Applied = now.Applied
+	return &v
 }

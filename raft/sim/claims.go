@@ -84,12 +84,13 @@ func (c *Cluster[C, R]) checkClaims(from *member[C, R], messages []raft.Message)
 	if len(messages) == 0 {
 		return
 	}
-	if from.node.Status().Failed {
+	now := from.node.View()
+	if now.Failed {
 		c.Violate("a failed node is silent", "node %s sends %d messages", from.id, len(messages))
 	}
-	view, saved := from.view(), from.durable()
+	view, saved := from.view(&now), from.durable()
 	for i := range messages {
-		m := claim{&messages[i], &view, &saved, c.claims.of(messages[i].Term)}
+		m := claim{&messages[i], view, &saved, c.claims.of(messages[i].Term)}
 		c.checkDurable(m)
 		c.checkBody(m)
 		c.checkTold(m)
@@ -134,7 +135,7 @@ func (c *Cluster[C, R]) checkBody(m claim) {
 func (c *Cluster[C, R]) checkDurable(m claim) {
 	const rule = "durable before it speaks"
 	request, isAppend := m.Body.(core.AppendRequest)
-	end, synced := logEnd(*m.view), lastOnDisk(*m.saved)
+	end, synced := logEnd(m.view), lastOnDisk(*m.saved)
 	switch {
 	case m.saved.HardState != m.view.HardState:
 		c.refute(rule, m, "the node is at %+v, its disk at %+v", m.view.HardState, m.saved.HardState)

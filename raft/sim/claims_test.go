@@ -118,7 +118,7 @@ var falseClaims = map[string]func(settled){
 	"only the current term commits by counting": func(c settled) {
 		m, v := c.nodes["n1"], c.Node("n1").View()
 		m.seen.Commit, m.seen.Term, v.Term = 1, 2, 2
-		c.commitsOwnTerm(m, v)
+		c.commitsOwnTerm(m, &v)
 	},
 	"leader completeness": func(c settled) { c.laterLeadersHave(raft.Entry{Index: 3, Term: 1}, 0) },
 	"a member with a leader serves": func(c settled) {

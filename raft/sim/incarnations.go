@@ -125,7 +125,7 @@ func (c *Cluster[C, R]) misdeliver(m raft.Message) {
 }
 
 // checkNames checks that no two members of a node's configuration have one name.
-func (c *Cluster[C, R]) checkNames(m *member[C, R], v raft.View) {
+func (c *Cluster[C, R]) checkNames(m *member[C, R], v *raft.View) {
 	g := &v.Configuration
 	if len(c.namesakes) == 0 || g.Index == m.seen.Configuration.Index {
 		return
@@ -140,7 +140,7 @@ func (c *Cluster[C, R]) checkNames(m *member[C, R], v raft.View) {
 // checkAddresses checks a node's last committed configuration, which may come from its disk or from
 // a snapshot. It must have the addresses that were committed. Only members have one, and a member
 // keeps its address until a request gives it another.
-func (c *Cluster[C, R]) checkAddresses(m *member[C, R], v raft.View) {
+func (c *Cluster[C, R]) checkAddresses(m *member[C, R], v *raft.View) {
 	g := core.InForce(v.Configurations, v.Commit)
 	if g.Index == m.seen.addressed || int(g.Index) > len(c.known.committed) {
 		return

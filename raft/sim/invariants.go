@@ -74,10 +74,10 @@ func newObservations() observations {
 }
 
 // at returns the entry at an index of a node's log. The entry must not have been compacted.
-func at(v raft.View, i raft.Index) raft.Entry { return v.Log[i-v.Base-1] }
+func at(v *raft.View, i raft.Index) raft.Entry { return v.Log[i-v.Base-1] }
 
 // logEnd returns the position of a node's last entry, or of its log's base if the log is empty.
-func logEnd(v raft.View) position {
+func logEnd(v *raft.View) position {
 	return lastOf(v.Log, position{v.Base, v.BaseTerm})
 }
 
@@ -100,10 +100,11 @@ func lastOf(entries []raft.Entry, base position) position {
 // checkNode checks all invariants that the node's last step could have violated. It skips a node
 // whose disk has failed, because its in-memory state is not durable and is never sent.
 func (c *Cluster[C, R]) checkNode(m *member[C, R]) {
-	if m.node.Status().Failed {
+	now := m.node.View()
+	if now.Failed {
 		return
 	}
-	v, now := m.view(), m.node.View()
+	v := m.view(&now)
 	if oracle.Invariants(&now) != nil {
 		c.Violate("purged <= snapshot <= applied <= committed <= last", "node %s: %v", m.id, oracle.Invariants(&now))
 	}
@@ -120,14 +121,14 @@ func (c *Cluster[C, R]) checkNode(m *member[C, R]) {
 	c.electionSafety(m, v)
 	c.exclusiveLease(m, v)
 	c.checkMatches(&now) // the node may have changed the Peers of v
-	c.checkLease(&v)
-	c.checkChanges(&v)
+	c.checkLease(v)
+	c.checkChanges(v)
 	c.watchConfiguration(m, v)
-	m.seen.View, m.seen.observed = v, true
+	m.seen.View, m.seen.observed = *v, true
 }
 
-func (c *Cluster[C, R]) monotonic(m *member[C, R], v raft.View) {
-	old := m.seen
+func (c *Cluster[C, R]) monotonic(m *member[C, R], v *raft.View) {
+	old := &m.seen
 	if v.Base < old.Base || v.Newest.Index < old.Newest.Index {
 		c.Violate("base and snapshot never fall", "node %s: %d, %d fell to %d, %d", m.id, old.Base, old.Newest.Index, v.Base, v.Newest.Index)
 	}
@@ -139,7 +140,7 @@ func (c *Cluster[C, R]) monotonic(m *member[C, R], v raft.View) {
 
 // oneVotePerTerm checks that a node never changes or withdraws its vote in a term, even across
 // crashes (§5.2).
-func (c *Cluster[C, R]) oneVotePerTerm(m *member[C, R], v raft.View) {
+func (c *Cluster[C, R]) oneVotePerTerm(m *member[C, R], v *raft.View) {
 	hasForgotten := v.VotedFor == "" && len(m.lostDisks) > 0
 	if hasForgotten || raft.IsRecovering(v.VotedFor) {
 		return // only a second vote would be wrong
@@ -157,7 +158,7 @@ func (c *Cluster[C, R]) oneVotePerTerm(m *member[C, R], v raft.View) {
 // electionSafety checks that each term has at most one leader, elected by a majority, and that the
 // leader has every entry committed in earlier terms (Leader Completeness, Figure 3). A leader whose
 // votes arrive late may lack entries committed in later terms.
-func (c *Cluster[C, R]) electionSafety(m *member[C, R], v raft.View) {
+func (c *Cluster[C, R]) electionSafety(m *member[C, R], v *raft.View) {
 	if v.Role != raft.Leader {
 		return
 	}
@@ -168,7 +169,7 @@ func (c *Cluster[C, R]) electionSafety(m *member[C, R], v raft.View) {
 	if ok {
 		return
 	}
-	c.known.leaders[v.Term], c.claims.of(v.Term).elected = m.id, v
+	c.known.leaders[v.Term], c.claims.of(v.Term).elected = m.id, *v
 	c.known.lastElected = max(c.known.lastElected, v.Term)
 	first := logEnd(v).index + 1
 	for first > v.Base+1 && at(v, first-1).Term == v.Term {
@@ -203,10 +204,10 @@ func (c *Cluster[C, R]) laterLeadersHave(e raft.Entry, committedIn raft.Term) {
 
 // logMatching checks that entries with equal index and term are equal, as are all entries before
 // them (Figure 3). It also checks that no committed entry is replaced.
-func (c *Cluster[C, R]) logMatching(m *member[C, R], v raft.View) {
+func (c *Cluster[C, R]) logMatching(m *member[C, R], v *raft.View) {
 	last := logEnd(v).index
 	start := min(m.seen.matched, last)
-	for start > max(v.Base, m.seen.Base) && at(v, start).Term != at(m.seen.View, start).Term {
+	for start > max(v.Base, m.seen.Base) && at(v, start).Term != at(&m.seen.View, start).Term {
 		start--
 	}
 	if start < min(m.seen.matched, m.seen.Commit) {
@@ -244,7 +245,7 @@ func (c *Cluster[C, R]) isCommitted(i raft.Index, term raft.Term) bool {
 
 // committedOnAQuorum checks that no two nodes commit different entries at one index, and that
 // committed entries are durable on a quorum.
-func (c *Cluster[C, R]) committedOnAQuorum(m *member[C, R], v raft.View) {
+func (c *Cluster[C, R]) committedOnAQuorum(m *member[C, R], v *raft.View) {
 	if !c.isCommitted(v.Base, v.BaseTerm) {
 		c.Violate("only what is committed is dropped", "node %s has compacted its log up to entry %d of term %d", m.id, v.Base, v.BaseTerm)
 		return
@@ -264,7 +265,7 @@ func (c *Cluster[C, R]) committedOnAQuorum(m *member[C, R], v raft.View) {
 		default:
 			c.known.committed = append(c.known.committed, e)
 			c.known.commitIn = append(c.known.commitIn, v.Term)
-			c.known.commitBy = configurationsSince(m.seen.View, v)
+			c.known.commitBy = configurationsSince(&m.seen.View, v)
 			c.laterLeadersHave(e, v.Term)
 		}
 	}
@@ -294,7 +295,7 @@ func (c *Cluster[C, R]) checkQuorumDurability() {
 
 // stateMachineSafety checks that nodes with equal applied indices have equal states, including
 // their session tables.
-func (c *Cluster[C, R]) stateMachineSafety(m *member[C, R], v raft.View) {
+func (c *Cluster[C, R]) stateMachineSafety(m *member[C, R], v *raft.View) {
 	c.known.applied = max(c.known.applied, v.Applied)
 	executed := m.replica.Executed()
 	if c.Digest == nil || executed == m.seen.digested || c.isWitness(m.id) {
@@ -310,11 +311,12 @@ func (c *Cluster[C, R]) stateMachineSafety(m *member[C, R], v raft.View) {
 
 // checkMachine checks the invariants that hold only between batches.
 func (c *Cluster[C, R]) checkMachine(m *member[C, R]) {
-	if m.node.Status().Failed {
+	v := m.node.View()
+	if v.Failed {
 		return
 	}
-	c.stateMachineSafety(m, m.node.View())
-	c.checkSnapshot(m)
+	c.stateMachineSafety(m, &v)
+	c.checkSnapshot(m, &v)
 	c.checkStoredCommit(m)
 }
 
@@ -333,11 +335,7 @@ func (c *Cluster[C, R]) checkStoredCommit(m *member[C, R]) {
 // checkSnapshot checks that a durable snapshot covers all compacted entries, that the snapshot has
 // been applied, and that all snapshots at one index are equal. This holds only between batches,
 // because a snapshot from the leader becomes durable before it is applied.
-func (c *Cluster[C, R]) checkSnapshot(m *member[C, R]) {
-	v := m.node.View()
-	if m.node.Status().Failed {
-		return
-	}
+func (c *Cluster[C, R]) checkSnapshot(m *member[C, R], v *raft.View) {
 	saved := m.durable()
 	if v.Base > saved.Snapshot.Index || v.Newest.Index != saved.Snapshot.Index || v.Newest.Index > v.Applied {
 		c.Violate("purged <= snapshot <= applied <= committed <= last", "node %s: compacted up to %d, snapshot at %d, durable at %d, applied up to %d", m.id,

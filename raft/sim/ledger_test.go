@@ -10,20 +10,21 @@ import (
 	"maelraft/raft/driver"
 )
 
-// deposit is a command whose encoding has a chosen size.
-type deposit struct{ id, size int }
+// deposit returns a command whose encoding has a chosen size. The ledger shares the types of the
+// registers, because the whole simulator is compiled once for each pair of types.
+func deposit(id, size int) op { return op{id: id, padding: size} }
 
 // smallDeposit is the size of an ordinary command, in bytes.
 const smallDeposit = 32
 
-var depositCodec = driver.Codec[deposit]{
-	Encode: func(d deposit) ([]byte, error) {
-		text := make([]byte, d.size)
+var depositCodec = driver.Codec[op]{
+	Encode: func(d op) ([]byte, error) {
+		text := make([]byte, d.padding)
 		binary.LittleEndian.PutUint32(text, uint32(d.id))
 		return text, nil
 	},
-	Decode: func(text []byte) (deposit, error) {
-		return deposit{int(binary.LittleEndian.Uint32(text)), len(text)}, nil
+	Decode: func(text []byte) (op, error) {
+		return deposit(int(binary.LittleEndian.Uint32(text)), len(text)), nil
 	},
 }
 
@@ -34,14 +35,14 @@ type ledger struct {
 	size int
 }
 
-func newLedger() driver.StateMachine[deposit, bool] { return &ledger{} }
+func newLedger() driver.StateMachine[op, result] { return &ledger{} }
 
-func (l *ledger) Apply(_ raft.Index, d deposit) bool {
-	l.ids, l.size = append(l.ids, uint32(d.id)), l.size+d.size
-	return true
+func (l *ledger) Apply(_ raft.Index, d op) result {
+	l.ids, l.size = append(l.ids, uint32(d.id)), l.size+d.padding
+	return result{matched: true}
 }
 
-func (l *ledger) Query(d deposit) bool { return slices.Contains(l.ids, uint32(d.id)) }
+func (l *ledger) Query(d op) result { return result{matched: slices.Contains(l.ids, uint32(d.id))} }
 
 // Snapshot encodes the IDs, followed by zeros. No deposit has the ID zero.
 func (l *ledger) Snapshot() []byte {

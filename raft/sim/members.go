@@ -156,7 +156,7 @@ func all(ids []raft.NodeID, in func(raft.NodeID) bool) bool {
 }
 
 // configurationsSince returns the configurations that a node has used between two views.
-func configurationsSince(old, v raft.View) (all []*raft.Configuration) {
+func configurationsSince(old, v *raft.View) (all []*raft.Configuration) {
 	for _, g := range v.Configurations {
 		if len(old.Configurations) == 0 || g.Index >= old.Configuration.Index {
 			all = append(all, g)

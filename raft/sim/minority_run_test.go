@@ -37,7 +37,7 @@ const (
 
 // trial is one run of a plan.
 type trial struct {
-	*sim.Cluster[deposit, bool]
+	*sim.Cluster[op, result]
 	plan
 	condition condition
 	disks     map[raft.NodeID]*restingFiles // only for damage at rest
@@ -92,7 +92,7 @@ func (t *trial) assignRoles() {
 	rng.Shuffle(len(ids), func(i, j int) { ids[i], ids[j] = ids[j], ids[i] })
 	t.mustWrite(ids[0], smallDeposit)
 	if t.transfer {
-		t.Transfer(ids[0], ids[0], requestTimeout, func(sim.Outcome[bool]) {})
+		t.Transfer(ids[0], ids[0], requestTimeout, func(sim.Outcome[result]) {})
 		_ = t.Run(requestTimeout)
 		t.mustWrite(ids[0], smallDeposit)
 	}
@@ -116,7 +116,7 @@ func (t *trial) nextRequest() {
 	switch isRead := t.load.IntN(2) == 0; {
 	case isRead:
 		t.requests++
-		t.Read(id, deposit{size: smallDeposit}, requestTimeout, t.timer(&t.reads))
+		t.Read(id, deposit(0, smallDeposit), requestTimeout, t.timer(&t.reads))
 	case t.bulk == largeCommands && t.Now() >= t.largeAt+largeInterval:
 		t.largeAt = t.Now()
 		t.writeLarge(id)
@@ -132,7 +132,7 @@ func (t *trial) nextRequest() {
 func (t *trial) writeLarge(id raft.NodeID) {
 	leader := t.Leader()
 	if i := slices.Index(t.minority, leader); i >= 0 && t.faults[i].Bandwidth > 0 {
-		t.write(leader, t.size, func(sim.Outcome[bool]) {})
+		t.write(leader, t.size, func(sim.Outcome[result]) {})
 		return
 	}
 	t.write(id, t.size, t.timer(&t.writes))
@@ -140,13 +140,13 @@ func (t *trial) writeLarge(id raft.NodeID) {
 
 // timer returns the callback of a request that starts now. A failed request counts with the whole
 // timeout, so that a quick refusal does not improve the figures.
-func (t *trial) timer(took *latencies) func(sim.Outcome[bool]) {
+func (t *trial) timer(took *latencies) func(sim.Outcome[result]) {
 	if !t.measuring {
-		return func(sim.Outcome[bool]) {}
+		return func(sim.Outcome[result]) {}
 	}
 	start := t.Now()
 	t.pending++
-	return func(o sim.Outcome[bool]) {
+	return func(o sim.Outcome[result]) {
 		t.pending--
 		latency := t.Now() - start
 		if o.Err != nil {
@@ -157,11 +157,11 @@ func (t *trial) timer(took *latencies) func(sim.Outcome[bool]) {
 	}
 }
 
-func (t *trial) write(id raft.NodeID, size int, done func(sim.Outcome[bool])) {
+func (t *trial) write(id raft.NodeID, size int, done func(sim.Outcome[result])) {
 	t.requests++
 	t.written += sim.EntryBytes + size
-	d, start := deposit{t.requests, size}, t.Now()
-	t.Propose(id, d, requestTimeout, func(o sim.Outcome[bool]) {
+	d, start := deposit(t.requests, size), t.Now()
+	t.Propose(id, d, requestTimeout, func(o sim.Outcome[result]) {
 		if o.Err == nil {
 			t.acked, t.servedAt = append(t.acked, d.id), max(t.servedAt, start)
 		}
@@ -173,7 +173,7 @@ func (t *trial) write(id raft.NodeID, size int, done func(sim.Outcome[bool])) {
 func (t *trial) tryWrite(id raft.NodeID, size int, limit time.Duration) (served bool) {
 	for end := t.Now() + limit; !served && t.Now() < end && t.Err() == nil; {
 		ended := false
-		t.write(id, size, func(o sim.Outcome[bool]) { ended, served = true, o.Err == nil })
+		t.write(id, size, func(o sim.Outcome[result]) { ended, served = true, o.Err == nil })
 		if t.RunUntil(2*requestTimeout, func() bool { return ended }); !served {
 			_ = t.Run(requestInterval)
 		}
@@ -310,7 +310,7 @@ func (t *trial) checkAcknowledged() {
 			return
 		}
 		for _, n := range acked {
-			if !t.Machine(id).Query(deposit{id: n}) {
+			if !t.Machine(id).Query(deposit(n, 0)).matched {
 				t.Violate("what is acknowledged is durable", "node %s lacks write %d", id, n)
 			}
 		}

@@ -31,7 +31,7 @@ func (c *Cluster[C, R]) allowOverlaps(s Swarm, rng *rand.Rand) {
 
 // watchConfiguration may start a burst when a leader has appended a configuration. It always does
 // if the leader has just lost its vote: that step is rare, and the most delicate one.
-func (c *Cluster[C, R]) watchConfiguration(m *member[C, R], v raft.View) {
+func (c *Cluster[C, R]) watchConfiguration(m *member[C, R], v *raft.View) {
 	o, before := &c.overlap, &m.seen.Configuration
 	if o.rng == nil || v.Role != raft.Leader || v.Configuration.Index <= before.Index {
 		return

@@ -12,8 +12,8 @@ import (
 
 // oneRolePerTerm checks role changes within a term (§5.2). A node becomes a candidate only in a new
 // term, becomes leader only as a candidate, and never leads the same term twice.
-func (c *Cluster[C, R]) oneRolePerTerm(m *member[C, R], v raft.View) {
-	old := m.seen
+func (c *Cluster[C, R]) oneRolePerTerm(m *member[C, R], v *raft.View) {
+	old := &m.seen
 	if !old.observed || old.Term != v.Term || old.Role == v.Role {
 		return
 	}
@@ -34,12 +34,12 @@ func (c *Cluster[C, R]) oneRolePerTerm(m *member[C, R], v raft.View) {
 
 // leaderAppendOnly checks that a leader never removes or overwrites entries (Figure 3). By log
 // matching, it is enough to check its previous last entry.
-func (c *Cluster[C, R]) leaderAppendOnly(m *member[C, R], v raft.View) {
-	old := m.seen
+func (c *Cluster[C, R]) leaderAppendOnly(m *member[C, R], v *raft.View) {
+	old := &m.seen
 	if old.Role != raft.Leader || v.Role != raft.Leader || old.Term != v.Term {
 		return
 	}
-	last := logEnd(old.View)
+	last := logEnd(&old.View)
 	if e, ok := entryAt(v.Log, last.index); last.index > v.Base && (!ok || e.Term != last.term) {
 		c.Violate("leader append-only", "node %s lost its entry %d", m.id, last.index)
 	}
@@ -47,8 +47,8 @@ func (c *Cluster[C, R]) leaderAppendOnly(m *member[C, R], v raft.View) {
 
 // commitsOwnTerm checks that a node commits by counting only an entry of its own term (Figure 8). A
 // leader has no other way to commit, and neither has a follower that is the first to do so.
-func (c *Cluster[C, R]) commitsOwnTerm(m *member[C, R], v raft.View) {
-	old := m.seen
+func (c *Cluster[C, R]) commitsOwnTerm(m *member[C, R], v *raft.View) {
+	old := &m.seen
 	hasLed := old.Role == raft.Leader && old.Term == v.Term
 	commitsAsLeader := hasLed && v.Commit > old.Commit
 	commitsFirst := int(v.Commit) > len(c.known.committed)
@@ -104,7 +104,7 @@ func (c *Cluster[C, R]) readFreshness(id raft.NodeID, least raft.Index, o Outcom
 
 // exclusiveLease checks that no node leads a later term while a leader's lease is valid by its own
 // clock. This rules out stale lease reads, whether or not a client reads at that moment.
-func (c *Cluster[C, R]) exclusiveLease(m *member[C, R], v raft.View) {
+func (c *Cluster[C, R]) exclusiveLease(m *member[C, R], v *raft.View) {
 	if v.Role != raft.Leader {
 		return
 	}
@@ -116,7 +116,7 @@ func (c *Cluster[C, R]) exclusiveLease(m *member[C, R], v raft.View) {
 		old, newer, now := o, v, o.clock.localTime(c.now)
 		leased := o.seen.LeasedUntil
 		if o.seen.Term > v.Term {
-			old, newer, now, leased = m, o.seen.View, m.clock.localTime(c.now), v.LeasedUntil
+			old, newer, now, leased = m, &o.seen.View, m.clock.localTime(c.now), v.LeasedUntil
 		}
 		if now < leased {
 			c.Violate("a lease excludes other leaders", "node %s has a lease for %v more, and another leads term %d", old.id, leased-now, newer.Term)

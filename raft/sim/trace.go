@@ -38,11 +38,11 @@ func (c *Cluster[C, R]) note(format string, args ...any) {
 }
 
 // traceChanges logs changes of a node's role, term, configuration and commit index.
-func (c *Cluster[C, R]) traceChanges(m *member[C, R], v raft.View) {
+func (c *Cluster[C, R]) traceChanges(m *member[C, R], v *raft.View) {
 	if c.Trace == nil {
 		return
 	}
-	old := m.seen
+	old := &m.seen
 	if v.Role != old.Role || v.Term != old.Term {
 		c.note("%s is %s in term %d", m.id, v.Role, v.Term)
 	}
