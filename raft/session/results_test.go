@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
+	"maps"
 	"math"
 	"math/big"
 	"net/netip"
@@ -72,13 +73,16 @@ func (*ring) MarshalJSON() ([]byte, error) { return []byte("1"), nil }
 func (r *ring) UnmarshalJSON([]byte) error { r.next = r; return nil }
 
 func TestOrdinaryResultSurvivesARestore(t *testing.T) {
+	for _, result := range []mixed{{}, {Value: "<a>"}, {Value: 1.5}} {
+		retry, snapshot := retryAfterRestores(t, result)
+		if retry != (Result[mixed]{Executed, result}) || snapshot[0] != version { // without a note
+			t.Errorf("%+v: a retry gets %+v from %q", result, retry, snapshot)
+		}
+	}
 	loop := &ring{}
 	loop.next = loop
 	day := time.Date(2000, 1, 2, 0, 0, 0, 0, time.UTC)
-	survives(t, mixed{})
 	survives(t, (*mixed)(nil))
-	survives(t, mixed{Value: "<a>"})
-	survives(t, mixed{Value: 1.5})
 	survives(t, &mixed{Value: []any{"a", map[string]any{"b": true}}})
 	survives(t, day)
 	survives(t, time.Now().In(time.FixedZone("east", 3600)))
@@ -96,19 +100,26 @@ func TestOrdinaryResultSurvivesARestore(t *testing.T) {
 }
 
 func TestAlteredResultIsForgottenAfterARestore(t *testing.T) {
+	for _, result := range []mixed{
+		{Cache: 1},
+		{Cache: func() {}},
+		{Value: 1},
+		{Value: "\xff"},
+		{hidden: true},
+		{Value: receipt{7}},
+		{Value: [1]int{7}},
+		{Value: map[string]any{"a": 1.0}},
+		{Value: []string{"a"}},
+		{Value: make(chan int)},
+		{Err: errors.New("no funds")},
+	} {
+		retry, snapshot := retryAfterRestores(t, result)
+		if retry != (Result[mixed]{Status: Forgotten}) {
+			t.Errorf("%+v: a retry is %s after the snapshot %q", result, retry.Status, snapshot)
+		}
+	}
 	cycle := &chain{}
 	cycle.Next = cycle
-	isForgotten(t, mixed{Cache: 1})
-	isForgotten(t, mixed{Cache: func() {}})
-	isForgotten(t, mixed{Value: 1})
-	isForgotten(t, mixed{Value: "\xff"})
-	isForgotten(t, mixed{hidden: true})
-	isForgotten(t, mixed{Value: receipt{7}})
-	isForgotten(t, mixed{Value: [1]int{7}})
-	isForgotten(t, mixed{Value: map[string]any{"a": 1.0}})
-	isForgotten(t, mixed{Value: []string{"a"}})
-	isForgotten(t, mixed{Value: make(chan int)})
-	isForgotten(t, mixed{Err: errors.New("no funds")})
 	isForgotten(t, [1]any{[]any{}})
 	isForgotten[any](t, []any{"a"})
 	isForgotten(t, &mixed{Value: []any{"a", 1, "b"}})
@@ -131,28 +142,47 @@ func TestAlteredResultIsForgottenAfterARestore(t *testing.T) {
 	isForgotten(t, cycle)
 }
 
-// survives also checks that the snapshot has no note.
+// survives also checks that the snapshot needs no note.
 func survives[R comparable](t *testing.T, result R) {
 	t.Helper()
-	retry, snapshot := retryAfterRestores(t, result)
-	got, _ := json.Marshal(retry.Result)
+	restored, isNoted := restoreTwice(t, result)
+	got, _ := json.Marshal(restored.value)
 	want, _ := json.Marshal(result)
-	if retry.Status != Executed || !bytes.Equal(got, want) || snapshot[0] != version {
-		t.Errorf("%s: a retry gets %s %s from %q", want, retry.Status, got, snapshot)
+	if restored.lost != nil || !bytes.Equal(got, want) || isNoted {
+		t.Errorf("%s: restored as %s; lost: %+v; noted: %t", want, got, restored.lost, isNoted)
 	}
 }
 
 func isForgotten[R comparable](t *testing.T, result R) {
 	t.Helper()
-	if retry, snapshot := retryAfterRestores(t, result); retry != (Result[R]{Status: Forgotten}) {
-		t.Errorf("%T: a retry is %s after the snapshot %q", result, retry.Status, snapshot)
+	if restored, _ := restoreTwice(t, result); restored.lost == nil {
+		t.Errorf("%T: the result is not lost", result)
 	}
 }
 
-// retryAfterRestores has a machine restore its own snapshot twice. It must write the same bytes.
-func retryAfterRestores[R comparable](t *testing.T, result R) (Result[R], []byte) {
+// restoreTwice is retryAfterRestores for only the part of a machine that looks into results. A
+// whole Machine for each type of result would double the time to compile these tests.
+func restoreTwice[R comparable](t *testing.T, result R) (restored stored[R], isNoted bool) {
 	t.Helper()
-	m, _ := New(constant[R]{result: result}, func(n int) uint64 { return uint64(n) }, Limits{})
+	answers := []*answer[R]{{index: 1, result: stored[R]{value: result}}}
+	encoded, altered := encode(0, answers)
+	for range 2 {
+		r := readerOf(encoded[1:])
+		if _, answers = decode[R](r, altered); r.err != nil {
+			t.Fatalf("%T: %v", result, r.err)
+		}
+		again, alteredAgain := encode(0, answers)
+		if !bytes.Equal(again, encoded) || !maps.Equal(alteredAgain, altered) {
+			t.Errorf("%T: %q, %v has become %q, %v", result, encoded, altered, again, alteredAgain)
+		}
+	}
+	return answers[0].result, len(altered) > 0
+}
+
+// retryAfterRestores has a machine restore its own snapshot twice. It must write the same bytes.
+func retryAfterRestores(t *testing.T, result mixed) (Result[mixed], []byte) {
+	t.Helper()
+	m, _ := New(constant[mixed]{result: result}, func(n int) uint64 { return uint64(n) }, Limits{})
 	c := Command[int]{Client: "a", ID: 1}
 	m.Apply(1, c)
 	snapshot := m.Snapshot()
