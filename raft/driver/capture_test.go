@@ -196,9 +196,9 @@ func (f writerFunc) Write(b []byte) (int, error) { return f(b) }
 func TestDestinationOfABackupIsNotBlamedOnTheMachine(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		state := &register{text: strings.Repeat("x", 1<<17)} // more than any buffer
-		d := startMachine(t, state, driver.Options[string, string]{Settings: alone})
+		d := startMachine(t, state, driver.Options[[]byte, string]{Settings: alone})
 		backUp := func(w writerFunc) error {
-			_, write, err := d.Backup("", time.Minute)
+			_, write, err := d.Backup(nil, time.Minute)
 			if err != nil {
 				t.Fatal(err)
 			}

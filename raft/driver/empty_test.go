@@ -16,8 +16,8 @@ type register struct {
 	strict bool // Restore refuses zero bytes
 }
 
-func (r *register) Apply(_ raft.Index, text string) string { r.text = text; return text }
-func (r *register) Query(string) string                    { return r.text }
+func (r *register) Apply(_ raft.Index, text []byte) string { r.text = string(text); return r.text }
+func (r *register) Query([]byte) string                    { return r.text }
 func (r *register) Snapshot() []byte                       { return []byte(r.text) }
 
 func (r *register) Restore(state []byte) error {
@@ -61,12 +61,12 @@ func TestEmptySnapshotIsRestored(t *testing.T) {
 			stored := snapshotAt(5, "")
 			stored.Config = raft.Configuration{Voters: voters, Witnesses: c.witnesses}
 			storage := storing(stored)
-			var machine driver.StateMachine[string, string] = &state
+			var machine driver.StateMachine[[]byte, string] = &state
 			if streams {
 				machine = streamingRegister{&state}
 			}
 			settings := raft.Settings{ID: "n1", Members: voters, StreamSnapshots: streams}
-			_, err := driver.NewReplica(settings, storage, machine, driver.Codec[string]{}, 0)
+			_, err := driver.NewReplica(settings, storage, machine, driver.Codec[[]byte]{}, 0)
 			if !errors.Is(err, c.err) || state.text != c.want {
 				t.Errorf("%s, streamed %v: the state is %q, the error %v", name, streams, state.text, err)
 			}
@@ -77,22 +77,22 @@ func TestEmptySnapshotIsRestored(t *testing.T) {
 func TestDrainedStateHasSnapshotsAndBackups(t *testing.T) {
 	inBubbles(t, []string{"in memory", "streamed"}, func(t *testing.T, name string) {
 		settings := snapshotting(name == "streamed")
-		o := driver.Options[string, string]{Settings: settings, Storage: &keptSpooler{}}
-		start := func() *driver.Driver[string, string] {
+		o := driver.Options[[]byte, string]{Settings: settings, Storage: &keptSpooler{}}
+		start := func() *driver.Driver[[]byte, string] {
 			if settings.StreamSnapshots {
 				return startMachine(t, streamingRegister{&register{text: "initial"}}, o)
 			}
 			return startMachine(t, &register{text: "initial"}, o)
 		}
 		d := start()
-		_, _ = d.Apply(t.Context(), "")
+		_, _ = d.Apply(t.Context(), nil)
 		time.Sleep(5 * time.Second)
-		_, write, err := d.Backup("", time.Minute)
+		_, write, err := d.Backup(nil, time.Minute)
 		if s := d.Status(); err != nil || write(io.Discard) != nil || s.Snapshot != s.Applied {
 			t.Errorf("%v, %v, %+v", err, d.SnapshotErr(), s)
 		}
 		d.Stop()
-		if got, err := start().Read(t.Context(), ""); got != "" || err != nil {
+		if got, err := start().Read(t.Context(), nil); got != "" || err != nil {
 			t.Errorf("after a restart: %q, %v", got, err)
 		}
 	})

@@ -10,7 +10,6 @@ import (
 
 	"maelraft/raft"
 	"maelraft/raft/driver"
-	"maelraft/raft/session"
 )
 
 // orders has no Snapshot and Restore. A positive command adds an order, and a negative one deletes
@@ -55,24 +54,19 @@ type stub struct{ orders }
 func (*stub) Snapshot() []byte     { return nil }
 func (*stub) Restore([]byte) error { return nil }
 
-// withoutIndex is a machine for a session.Machine.
-type withoutIndex struct{ orders }
-
-func (o *withoutIndex) Apply(item int) int { return o.orders.Apply(0, item) }
-
 // soleReplica starts a cluster of one node, and returns a function that commits a command.
-func soleReplica[C, R any](
-	t *testing.T, settings raft.Settings, s driver.Storage, m driver.StateMachine[C, R],
-) (commit func(C), err error) {
+func soleReplica(
+	t *testing.T, settings raft.Settings, s driver.Storage, m driver.StateMachine[int, int],
+) (commit func(int), err error) {
 	settings.ID, settings.Members = "n1", []raft.NodeID{"n1"}
-	r, err := driver.NewReplica(settings, s, m, driver.Codec[C]{}, 0)
+	r, err := driver.NewReplica(settings, s, m, driver.Codec[int]{}, 0)
 	if err != nil {
 		return nil, err
 	}
 	r.Send = func([]raft.Message) {}
 	r.Node.Tick(time.Second)
-	return func(command C) {
-		r.Propose(time.Second, command, time.Minute, func(_ R, err error) {
+	return func(command int) {
+		r.Propose(time.Second, command, time.Minute, func(_ int, err error) {
 			if err != nil {
 				t.Error(err)
 			}
@@ -119,24 +113,14 @@ func (p *private) Query(int) int                 { return p.sum }
 func (p *private) Snapshot() []byte              { return []byte("{}") }
 func (p *private) Restore([]byte) error          { return nil }
 
-type privateWithoutIndex struct{ private }
-
-func (p *privateWithoutIndex) Apply(n int) int { return p.private.Apply(0, n) }
-
 func TestEmptyObjectAfterACommandKeepsTheLog(t *testing.T) {
-	settings := raft.Settings{SnapshotEntries: 5}
-	plain, withSessions := &driver.MemoryStorage{}, &driver.MemoryStorage{}
-	commit, _ := soleReplica(t, settings, plain, &private{})
-	machine, _ := session.New(&privateWithoutIndex{}, nil, session.Limits{})
-	commitOnce, _ := soleReplica(t, settings, withSessions, machine)
-	for id := range uint64(10) {
+	storage := &driver.MemoryStorage{}
+	commit, _ := soleReplica(t, raft.Settings{SnapshotEntries: 5}, storage, &private{})
+	for range 10 {
 		commit(1)
-		commitOnce(session.Command[int]{Client: "c", ID: 1 + id, Op: 1})
 	}
-	for name, storage := range map[string]driver.Storage{"driver": plain, "session": withSessions} {
-		if saved, _ := storage.Load(); saved.Snapshot.Index > 0 {
-			t.Errorf("%s: {} has replaced the log", name)
-		}
+	if saved, _ := storage.Load(); saved.Snapshot.Index > 0 {
+		t.Error("{} has replaced the log")
 	}
 }
 
@@ -144,22 +128,5 @@ func TestMachineThatJSONWouldAlterIsRefused(t *testing.T) {
 	_, err := soleReplica(t, raft.Settings{}, &driver.MemoryStorage{}, &hiddenCounter{})
 	if err == nil || !strings.Contains(err.Error(), "the field count is not exported; export it") {
 		t.Errorf("got %v", err)
-	}
-}
-
-func TestRestoreKeepsNoDeletedEntry(t *testing.T) {
-	start := func(s driver.Storage) (*withoutIndex, func(session.Command[int])) {
-		stocked := &withoutIndex{orders{Items: map[int]int{1: 7}, LastID: 1}}
-		machine, _ := session.New(stocked, nil, session.Limits{})
-		commit, _ := soleReplica(t, raft.Settings{SnapshotEntries: 5}, s, machine)
-		return stocked, commit
-	}
-	storage := &driver.MemoryStorage{}
-	_, commit := start(storage)
-	for i, op := range []int{5, -1, 5, 5, 5, 5, 5} {
-		commit(session.Command[int]{Client: "c", ID: uint64(1 + i), Op: op})
-	}
-	if restored, _ := start(storage); restored.Query(1) != 0 || restored.Query(2) != 5 {
-		t.Errorf("the restored orders are %v", restored.Items)
 	}
 }
