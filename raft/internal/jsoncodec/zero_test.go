@@ -1,4 +1,4 @@
-package driver_test
+package jsoncodec_test
 
 import (
 	"encoding/json"
@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"maelraft/raft/driver"
+	"maelraft/raft/internal/jsoncodec"
 )
 
 type nesting[T any] struct {
@@ -36,12 +36,12 @@ func TestOnlyAnAddedFieldThatIsSetStopsAnOlderVersion(t *testing.T) {
 		{Hash: [2]byte{0, 1}}:           true,
 		{Quoted: 1}:                     true,
 	} {
-		codec := driver.JSON[nesting[newer]]()
-		text, err := codec.Encode(nest(sent))
-		if got, _ := codec.Decode(text); err != nil || !reflect.DeepEqual(got, nest(sent)) {
+		text, err := encode(nest(sent))
+		got, _ := jsoncodec.Decode[nesting[newer]](text)
+		if err != nil || !reflect.DeepEqual(got, nest(sent)) {
 			t.Errorf("%s is decoded as %+v: %v", text, got, err)
 		}
-		if _, err := driver.JSON[nesting[older]]().Decode(text); (err != nil) != isSet {
+		if _, err := jsoncodec.Decode[nesting[older]](text); (err != nil) != isSet {
 			t.Errorf("the older version decodes %s: %v", text, err)
 		}
 	}
@@ -57,7 +57,7 @@ func TestJSONKeepsZeroFieldsThatDecodeNeeds(t *testing.T) {
 		`{"At":"0001-01-01T00:00:00Z","Any":null}`: {Embedded: &Embedded{}},
 		`{"Any":{"At":"0001-01-01T00:00:00Z"}}`:    {Any: Embedded{}},
 	} {
-		if got, err := driver.JSON[command]().Encode(sent); string(got) != want {
+		if got, err := encode(sent); string(got) != want {
 			t.Errorf("got %s, %v; want %s", got, err, want)
 		}
 	}
@@ -84,7 +84,7 @@ func (o ownLamp) MarshalJSON() ([]byte, error) { return json.Marshal(lamp(o)) }
 
 // textOf returns what the default codec makes of a value, or its error.
 func textOf[C any](value C) string {
-	text, err := driver.JSON[C]().Encode(value)
+	text, err := encode(value)
 	if err != nil {
 		return err.Error()
 	}
