@@ -25,7 +25,7 @@ import (
 
 // judges has the packages that are mutated, each with the packages whose tests judge it.
 var judges = map[string][]string{
-	"raft/internal/jsoncodec": {"raft/driver", "raft/session"},
+	"raft/internal/jsoncodec": {"raft/internal/jsoncodec", "raft/driver", "raft/session"},
 
 	"raft/core":         {"raft/core", "raft", "raft/internal/explore", "raft/sim"},
 	"raft":              {"raft", "raft/driver", "raft/internal/explore", "raft/sim"},
