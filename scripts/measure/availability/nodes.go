@@ -8,6 +8,7 @@ import (
 
 	"maelraft/internal/bench/cluster/process"
 	"maelraft/internal/bench/cluster/protocol"
+	"maelraft/internal/testkit/testcluster"
 	"maelraft/maelstrom"
 	"maelraft/scripts/measure/etcd-raft-node/peer"
 )
@@ -16,7 +17,7 @@ import (
 type contestant func(*test) process.Launcher
 
 // ourNode is maelraft with the defaults of its command line, and a data directory under kills.
-func ourNode(t *test) process.Launcher { return pausable(t.serve) }
+func ourNode(t *test) process.Launcher { return testcluster.Pausable(t.serve) }
 
 // ourNodeWithClientTimeout is ourNode, but is told the clients' timeout, as the peer is.
 func ourNodeWithClientTimeout(t *test) process.Launcher {
@@ -26,7 +27,7 @@ func ourNodeWithClientTimeout(t *test) process.Launcher {
 
 // ourNodeWithoutRelays is ourNode, but reaches its peers only directly, as the peer does.
 func ourNodeWithoutRelays(t *test) process.Launcher {
-	return pausable(func(ctx context.Context, in io.Reader, out, errs io.Writer) error {
+	return testcluster.Pausable(func(ctx context.Context, in io.Reader, out, errs io.Writer) error {
 		return t.serve(ctx, in, &relayFilter{out: out}, errs)
 	})
 }
@@ -62,10 +63,11 @@ func peerNode(t *test) process.Launcher {
 	nodes := map[string]process.Launcher{}
 	for _, id := range protocol.Names(t.nodes) {
 		state := &peer.State{}
-		nodes[id] = pausable(func(ctx context.Context, in io.Reader, out, _ io.Writer) error {
+		run := func(ctx context.Context, in io.Reader, out, _ io.Writer) error {
 			peer.Run(ctx, in, out, cfg, state)
 			return nil
-		})
+		}
+		nodes[id] = testcluster.Pausable(run)
 	}
 	return func(id string, args []string) (*process.Running, error) { return nodes[id](id, args) }
 }
