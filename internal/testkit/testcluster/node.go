@@ -102,7 +102,8 @@ func (n *Node) Expect(client string, msgID int64) <-chan jsonl.Object {
 // Send hands the node a message from a client or a peer, without latency and across any cut.
 func (n *Node) Send(from string, body []byte) {
 	if n.cluster.cfg.Queued.Mean == 0 {
-		n.Input(jsonl.AppendMessage(nil, from, n.Name, body))
+		fields := jsonl.AppendMessage(nil, from, n.Name, body)[1:]
+		n.stdin.add([]byte(`{"id":0,`), fields, []byte("\n"))
 		return
 	}
 	n.cluster.net.Deliver(&network.Packet{
