@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"fmt"
 	"os"
-	"os/exec"
 	"strings"
 	"syscall"
 	"testing"
@@ -34,7 +33,7 @@ func TestStdinTurnsBlocking(t *testing.T) {
 			defer theirs.Close()
 			defer ours.Close()
 			setNonblock(t, ends[0], true)
-			node := exec.Command(programPath())
+			node := program()
 			node.Stdin = theirs
 			stdout, _ := node.StdoutPipe()
 			if err := node.Start(); err != nil {

@@ -62,7 +62,7 @@ func TestSnapshotTransferIsReported(t *testing.T) {
 			write := fmt.Sprintf(`{"type":"write","key":%d,"value":"%5000d"}`, key, key)
 			c.wantText("n1", write, "write_ok")
 		}
-		c.slowDown(100*time.Millisecond, "n3")
+		c.Slow("n3", 100*time.Millisecond)
 		c.isolate("n3", false)
 		time.Sleep(3 * time.Second)
 

@@ -3,15 +3,15 @@
 //
 // # The harness
 //
-// The files harness_*_test.go have no tests. A network carries lines of JSON as Maelstrom does,
-// with a latency and with links that a test can cut. It checks every line against the protocol, and
-// fails the test at a reply that no request awaits. Its methods, such as want, play the clients.
-// Three kinds of nodes run on it:
+// The files harness_*_test.go have no tests. They build on internal/testkit/testcluster, which
+// carries lines of JSON as Maelstrom does, with a latency and with links that a test can cut. It
+// checks every line against the protocol, and fails the test at a reply that no request awaits.
+// Methods such as want play the clients. There are three kinds of clusters:
 //
 //   - A cluster runs nodes in this process. Inside synctest.Test, time is virtual and a sleep costs
 //     nothing. With launchAlone there is one real node, and the test plays its peers.
 //   - A dynamicCluster is a cluster whose nodes can join with a new incarnation, as under serve.
-//   - The type processes runs the program maelraft, which the first such test builds.
+//   - The type processes runs real processes: the test binary, in the role of maelraft.
 //
 // A site is a cluster of serve, on real ports and in real time, with the operator's commands and
 // with helpers that damage its files. Where a test needs a user's service, it takes queueService.

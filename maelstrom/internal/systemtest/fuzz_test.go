@@ -89,7 +89,7 @@ func FuzzProxy(f *testing.F) {
 		synctest.Test(t, func(t *testing.T) {
 			o := startProxy(t)
 			o.memberRun = run >> 1
-			box := o.expect("c0", 2)
+			box := o.Node("n3").Expect("c0", 2)
 			text := jsonl.OneLine(body.With("msg_id", []byte("2")))
 			o.send("c0", "n3", string(text))
 			for range 3 {

@@ -202,24 +202,24 @@ func TestAnyJSONAsKeyAndValue(t *testing.T) {
 
 // inject sends each line and checks its reply. After every few lines it checks that the node still
 // serves.
-func (n *network) inject(node string, lines []garbage, every int) {
+func (c *cluster) inject(node string, lines []garbage, every int) {
 	for i, g := range lines {
 		client := fmt.Sprintf("c%d-%d", len(lines), i)
 		var box pending
 		if g.want != "" {
-			box = n.expect(client, 5)
+			box = c.Node(node).Expect(client, 5)
 		} // otherwise the client is unknown, and any reply fails the test
-		n.line(node, strings.ReplaceAll(g.line, "@", client))
+		c.line(node, strings.ReplaceAll(g.line, "@", client))
 		if g.want != "" {
-			if got := n.await(box, 2*time.Second); got != g.want {
-				n.t.Errorf("%s: got %q, want %q", g.name, got, g.want)
+			if got := c.await(box, 2*time.Second); got != g.want {
+				c.t.Errorf("%s: got %q, want %q", g.name, got, g.want)
 			}
 		}
 		if i%every == every-1 || i == len(lines)-1 {
-			n.serves(node)
+			c.serves(node)
 		}
-		if n.t.Failed() {
-			n.t.Fatalf("after %s, or one of the %d before: %.300s", g.name, every-1, g.line)
+		if c.t.Failed() {
+			c.t.Fatalf("after %s, or one of the %d before: %.300s", g.name, every-1, g.line)
 		}
 	}
 }

@@ -9,7 +9,9 @@ import (
 	"testing/synctest"
 	"time"
 
+	"maelraft/internal/base/jsonl"
 	"maelraft/internal/testkit/short"
+	"maelraft/internal/testkit/testcluster"
 	"maelraft/internal/testkit/testseed"
 	"maelraft/maelstrom"
 )
@@ -19,16 +21,26 @@ var (
 	five  = []string{"n1", "n2", "n3", "n4", "n5"}
 )
 
-// cluster is a network of nodes in this process. They stop at the end of the test.
+// cluster is a testcluster.Cluster of our nodes, with its clients. It ends with the test.
 type cluster struct {
-	*network
-	queued   func() time.Duration // if set, draws the delays of a queue instead of the latency
-	logs     io.Writer            // the stderr of all nodes
-	run      nodeFunc             // what the next node runs
-	ends     []io.Closer
-	shutdown map[string]func() // shuts a node down as a signal does, and waits
-	done     sync.WaitGroup
-	starts   starts
+	*testcluster.Cluster
+	t      testing.TB
+	ids    []string
+	logs   io.Writer // the stderr of all nodes
+	run    nodeFunc  // what the next node runs
+	starts starts
+
+	lastID atomic.Int64 // the last msg_id of the client c1
+	asked  int          // by serves
+	inits  []string     // the node of each init
+	// busy is extra time for each reply: none in virtual time, and much for real processes on a
+	// shared machine.
+	busy time.Duration
+
+	mu      sync.Mutex
+	seen    func(jsonl.Message, []byte) // see watch
+	relays  int                         // messages between nodes that are relays, cut or not
+	detours int                         // those of them that do not go straight from end to end
 }
 
 // starts counts the starts of nodes in a test, because each start needs another seed.
@@ -46,9 +58,17 @@ type nodeFunc func(ctx context.Context, in io.Reader, out, stderr io.Writer, o O
 
 // newCluster returns a cluster without nodes, for a test that sets its fields or launches them.
 func newCluster(t testing.TB, latency time.Duration, ids ...string) *cluster {
-	c := &cluster{network: newNetwork(t, latency, ids...), shutdown: map[string]func(){}}
-	c.logs, c.run = io.Discard, maelstrom.ServeUntil
-	t.Cleanup(c.close)
+	c := newClusterOn(t, testcluster.Config{Names: ids})
+	c.SetLatency(latency)
+	return c
+}
+
+// newClusterOn is newCluster for a network with Maelstrom's random delays.
+func newClusterOn(t testing.TB, cfg testcluster.Config) *cluster {
+	c := &cluster{t: t, ids: cfg.Names, logs: io.Discard, run: maelstrom.ServeUntil}
+	cfg.Fail, cfg.Watch = t.Errorf, c.observe
+	c.Cluster = testcluster.New(cfg)
+	t.Cleanup(c.Close)
 	return c
 }
 
@@ -72,46 +92,30 @@ func (c *cluster) launch(o Options) {
 
 // launchAlone starts only one node. The test plays the others, with watch and send.
 func (c *cluster) launchAlone(id string, o Options) {
-	c.discard(c.others(id)...)
 	c.launchNode(id, o)
 	c.initNode(id, c.ids)
-}
-
-// discard lets nodes exist that read nothing.
-func (c *cluster) discard(ids ...string) {
-	for _, id := range ids {
-		c.attach(id, io.Discard)
-	}
 }
 
 // launchNode starts a node, which has no init yet.
 func (c *cluster) launchNode(id string, o Options) {
 	o = c.starts.seeded(c.t, o)
-	f := newFeed()
-	c.ends = append(c.ends, f)
-	c.attach(id, f)
-	if c.queued != nil {
-		q := newQueue(f, c.queued)
-		c.ends = append(c.ends, q)
-		c.attach(id, q)
-		c.done.Go(q.run)
-	}
-	ctx, end := context.WithCancel(context.Background())
 	run := c.run
-	ended := make(chan struct{})
-	c.shutdown[id] = func() { end(); <-ended }
-	c.done.Go(func() {
-		defer close(ended)
-		defer end()
-		if err := run(ctx, f, c.stdout(id), c.logs, o); err != nil {
+	c.Add(id).Start(func(ctx context.Context, in io.Reader, out io.Writer) {
+		if err := run(ctx, in, out, c.logs, o); err != nil {
 			c.t.Errorf("node %s: %v", id, err)
 		}
 	})
 }
 
+// shutDown shuts a node down as a signal does, and waits.
+func (c *cluster) shutDown(id string) {
+	c.Node(id).Terminate()
+	<-c.Node(id).Ended()
+}
+
 // stop ends a node's input, so that it exits without transferring its leadership.
 func (c *cluster) stop(id string) {
-	_ = c.stdin[id].(io.Closer).Close()
+	c.Node(id).CloseInput()
 	synctest.Wait()
 }
 
@@ -119,14 +123,6 @@ func (c *cluster) stop(id string) {
 func (c *cluster) restart(id string, o Options) {
 	c.stop(id)
 	c.launchNode(id, o)
-}
-
-// close stops all nodes, which first answer their pending requests.
-func (c *cluster) close() {
-	for _, end := range c.ends {
-		_ = end.Close()
-	}
-	c.done.Wait()
 }
 
 // runRow runs a row of a table as a subtest in virtual time. A short run skips a slow row.

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"maelraft/internal/base/jsonl"
+	"maelraft/internal/testkit/testcluster"
 	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/backend/drops"
 	"maelraft/maelstrom/internal/node"
@@ -45,7 +46,6 @@ type dynamicCluster struct {
 func startDynamicCluster(t *testing.T, frames bool, changes ...func(*node.Config)) *dynamicCluster {
 	c := &dynamicCluster{cluster: newCluster(t, time.Millisecond, five...), frames: frames}
 	c.changes = changes
-	c.discard("n4", "n5")
 	for _, name := range three {
 		c.launchAs(name, "")
 	}
@@ -61,12 +61,13 @@ func (c *dynamicCluster) launchAs(name, incarnation string) {
 	}
 	c.run = func(_ context.Context, in io.Reader, _, _ io.Writer, _ Options) error {
 		defer c.reported.Delete(name)
-		b, err := startBackend(c.viewOf(name, incarnation), c.changes...)
+		self := c.Node(name)
+		b, err := startBackend(c.viewOf(self, incarnation), c.changes...)
 		if err != nil {
 			return err
 		}
 		c.backends.Store(name, b)
-		return errors.Join(c.serve(b, in), b.Close())
+		return errors.Join(serveLines(self, b, in), b.Close())
 	}
 	c.launchNode(name, Options{})
 	synctest.Wait()
@@ -83,12 +84,13 @@ type frameBody struct {
 }
 
 // viewOf returns the cluster as a front end presents it to its node.
-func (c *dynamicCluster) viewOf(name, incarnation string) backend.Cluster {
+func (c *dynamicCluster) viewOf(self *testcluster.Node, incarnation string) backend.Cluster {
+	name := self.Name
 	send := func(to string, body []byte, hasIDs bool) bool {
 		if hasIDs {
 			c.withIDs.Add(1)
 		}
-		c.print(name, to, body)
+		self.Print(to, body)
 		return true
 	}
 	nodes := slices.Clone(three)
@@ -115,12 +117,8 @@ func (c *dynamicCluster) viewOf(name, incarnation string) backend.Cluster {
 	}
 }
 
-func (c *dynamicCluster) print(from, to string, body []byte) {
-	c.route(from, fmt.Appendf(nil, `{"src":%q,"dest":%q,"body":%s}`, from, to, body))
-}
-
-// serve passes the lines of a node's input to its backend.
-func (c *dynamicCluster) serve(b *overlay.Node, in io.Reader) error {
+// serveLines passes the lines of a node's input to its backend.
+func serveLines(self *testcluster.Node, b *overlay.Node, in io.Reader) error {
 	lines := bufio.NewScanner(in)
 	for lines.Scan() {
 		m, err := jsonl.Parse(bytes.Clone(lines.Bytes()))
@@ -131,7 +129,7 @@ func (c *dynamicCluster) serve(b *overlay.Node, in io.Reader) error {
 		switch id, isRequest := m.Body.Int("msg_id"); {
 		case isRequest:
 			b.Submit(backend.Request{Client: m.Src, ID: id, Body: m.Body}, func(r backend.Reply) {
-				c.print(m.Dest, m.Src, r.Append(nil, fmt.Append(nil, id)))
+				self.Print(m.Src, r.Append(nil, fmt.Append(nil, id)))
 			})
 		case json.Unmarshal(m.Body.Text(), &f) == nil && f.Frame != nil:
 			b.ReceiveFrame(m.Src, f.Frame)
@@ -176,9 +174,7 @@ func (*memoryStorage) DataBytes() int64 { return 0 }
 
 // askText sends a request as JSON, and returns the JSON of its reply.
 func (c *dynamicCluster) askText(name, request string) string {
-	id := c.newID()
-	reply := c.expect("c1", id)
-	c.send("c1", name, fmt.Sprintf(`{"msg_id":%d,%s`, id, request[1:]))
+	reply := c.Node(name).Ask("c1", c.lastID.Add(1), request[1:len(request)-1])
 	return string((<-reply).Text())
 }
 

@@ -2,81 +2,54 @@ package systemtest
 
 import (
 	"bytes"
-	"fmt"
+	"context"
+	"errors"
 	"io"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
 	"go.uber.org/goleak"
 
+	"maelraft/internal/base/cli"
 	"maelraft/internal/base/testdir"
-	"maelraft/internal/testkit/testbuild"
-	"maelraft/internal/testkit/testcache"
 	"maelraft/maelstrom"
 )
 
-// programDir is a temporary directory for the program.
-var programDir string
-
-// asProgram is an environment variable that makes the test binary a user's program.
+// asProgram is an environment variable that makes the test binary a program, so that no test needs
+// a build, or depends on the bench's commands.
 const asProgram = "MAELRAFT_TEST_AS_PROGRAM"
 
 func TestMain(m *testing.M) {
-	if os.Getenv(asProgram) != "" {
-		maelstrom.Main(queueService())
-		return
-	}
-	os.Exit(runTests(m))
-}
-
-func runTests(m *testing.M) int {
-	var err error
-	if programDir, err = os.MkdirTemp("", "maelraft"); err != nil {
-		panic(err)
-	}
-	defer os.RemoveAll(programDir)
-	code := m.Run()
-	if err := goleak.Find(); err != nil && code == 0 {
-		fmt.Fprintln(os.Stderr, err)
-		return 1
-	}
-	return code
-}
-
-// programPath builds the program when the first test needs it.
-var programPath = sync.OnceValue(func() string {
-	path := filepath.Join(programDir, "maelraft")
-	args := []string{"build", "-ldflags=-s -w", "-o", path}
-	// With the flags of the tests nothing is compiled twice, and the race detector checks the real
-	// processes too.
-	for _, name := range []string{"-race", "-trimpath"} {
-		if testbuild.Has(name) {
-			args = append(args, name)
+	switch os.Getenv(asProgram) {
+	case "maelraft":
+		var commands struct {
+			Node  maelstrom.Options      `cmd:"" default:"withargs"`
+			Serve maelstrom.ServeCommand `cmd:""`
 		}
+		cli.Run(cli.NewParser("maelraft", &commands))
+	case "queue":
+		maelstrom.Main(queueService())
+	default:
+		goleak.VerifyTestMain(m)
 	}
-	if err := testcache.DependOn("maelraft"); err != nil {
-		panic(err)
-	}
-	if out, err := exec.Command("go", append(args, "maelraft")...).CombinedOutput(); err != nil {
-		panic(fmt.Sprintf("go build: %v\n%s", err, out))
-	}
-	return path
-})
+}
 
-// queueProgram returns a command line of a user's program, whose service is the queue. That program
-// is the test binary, so it needs no build.
-func queueProgram(args ...string) *exec.Cmd {
+// program returns a command line of maelraft, which has only its node and the command serve.
+func program(args ...string) *exec.Cmd { return testBinaryAs("maelraft", args) }
+
+// queueProgram returns a command line of a user's program, whose service is the queue.
+func queueProgram(args ...string) *exec.Cmd { return testBinaryAs("queue", args) }
+
+func testBinaryAs(name string, args []string) *exec.Cmd {
 	path, err := os.Executable()
 	if err != nil {
 		panic(err)
 	}
 	cmd := exec.Command(path, args...)
-	cmd.Env = append(os.Environ(), asProgram+"=1")
+	cmd.Env = append(os.Environ(), asProgram+"="+name)
 	return cmd
 }
 
@@ -86,25 +59,32 @@ const longWait = 2 * time.Minute
 // process is one node as a real process.
 type process struct {
 	*exec.Cmd
-	in  io.WriteCloser
 	log bytes.Buffer // its stderr
+	err error        // of its exit
 }
 
-// processes is a network of real processes.
+// processes is a cluster of real processes.
 type processes struct {
-	*network
-	nodes []*process
+	*cluster
+	nodes []*process // in the order of ids
 	// allowedLog, if set, allows the lines on stderr that contain it.
 	allowedLog string
 }
 
-func startProcesses(t *testing.T, ids ...string) *processes {
-	p := &processes{network: newNetwork(t, 0, ids...)}
+// newProcesses returns a cluster without nodes. It kills those that are left at the end of the test.
+func newProcesses(t *testing.T, ids ...string) *processes {
+	p := &processes{cluster: newCluster(t, 0, ids...)}
 	p.busy = longWait
+	t.Cleanup(p.killAll)
+	return p
+}
+
+func startProcesses(t *testing.T, ids ...string) *processes {
 	dir := t.TempDir() // this process runs several tests at a time
+	p := newProcesses(t, ids...)
 	for _, id := range ids {
-		cmd := exec.Command(programPath(), "--log-level", "error")
-		cmd.Env = append(os.Environ(), testdir.Variable+"="+dir)
+		cmd := program("--log-level", "error")
+		cmd.Env = append(cmd.Env, testdir.Variable+"="+dir)
 		p.launch(id, cmd)
 	}
 	return p
@@ -113,23 +93,40 @@ func startProcesses(t *testing.T, ids ...string) *processes {
 // launch starts a command as the next node.
 func (p *processes) launch(id string, cmd *exec.Cmd) {
 	node := &process{Cmd: cmd}
-	node.Stdout = p.stdout(id)
 	node.Stderr = &node.log
-	var err error
-	if node.in, err = node.StdinPipe(); err != nil {
-		p.t.Fatal(err)
-	}
-	if err := node.Start(); err != nil {
+	stdin, inErr := node.StdinPipe()
+	stdout, outErr := node.StdoutPipe()
+	if err := errors.Join(inErr, outErr, node.Start()); err != nil {
 		p.t.Fatal(err)
 	}
 	p.nodes = append(p.nodes, node)
-	p.attach(id, node.in)
+	p.Add(id).Start(func(_ context.Context, in io.Reader, out io.Writer) {
+		go func() {
+			_, _ = io.Copy(stdin, in) // the exit code tells why it fails
+			_ = stdin.Close()
+		}()
+		_, _ = io.Copy(out, stdout)
+		node.err = node.Wait()
+	})
+}
+
+// killAll kills only the processes that the test has started, as Maelstrom does. A node behind a
+// wrapper exits at the end of its input.
+func (p *processes) killAll() {
+	for _, node := range p.nodes {
+		_ = node.Process.Kill()
+	}
+	for _, id := range p.ids[:len(p.nodes)] {
+		p.Node(id).Kill()
+		<-p.Node(id).Ended()
+	}
+	p.nodes = nil
 }
 
 // end closes every stdin, and waits.
 func (p *processes) end() {
-	for _, node := range p.nodes {
-		_ = node.in.Close()
+	for _, id := range p.ids {
+		p.Node(id).CloseInput()
 	}
 	p.wait()
 }
@@ -138,10 +135,11 @@ func (p *processes) end() {
 func (p *processes) wait() {
 	for i, node := range p.nodes {
 		killer := time.AfterFunc(longWait, func() { _ = node.Process.Kill() })
-		if err := node.Wait(); err != nil {
-			p.t.Errorf("node %s ended with %v", p.ids[i], err)
-		}
+		<-p.Node(p.ids[i]).Ended()
 		killer.Stop()
+		if node.err != nil {
+			p.t.Errorf("node %s ended with %v", p.ids[i], node.err)
+		}
 		for line := range strings.Lines(node.log.String()) {
 			if p.allowedLog == "" || !strings.Contains(line, p.allowedLog) {
 				p.t.Errorf("node %s logged: %s", p.ids[i], line)

@@ -60,7 +60,7 @@ func TestMessagesForAnotherIncarnationAreDropped(t *testing.T) {
 			{"n3", incarnationB, false},
 		} {
 			c.cutAll(none)
-			c.cutLink("n1", c2.name, c2.relayed)
+			c.Cut("n1", c2.name, c2.relayed)
 			if c2.name == "n3" {
 				c.wantText("n1", `{"type":"remove","node":"n4"}`, "remove_ok")
 			}

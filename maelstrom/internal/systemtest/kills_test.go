@@ -12,21 +12,23 @@ import (
 	"time"
 
 	"maelraft/internal/base/testdir"
+	"maelraft/internal/testkit/short"
 )
 
-// These tests play Maelstrom, which names no directory, and runs one test at a time.
+// These tests play Maelstrom, which names no directory. Each has its own TMPDIR.
 
-// asMaelstrom gives a test its own TMPDIR.
-func asMaelstrom(t *testing.T) {
-	programPath() // the build needs the usual one
-	t.Setenv(testdir.Variable, "")
-	t.Setenv("TMPDIR", t.TempDir())
+// asMaelstrom returns a function that makes a command line in the environment of Maelstrom.
+func asMaelstrom(tmp string, command func(...string) *exec.Cmd) func() *exec.Cmd {
+	return func() *exec.Cmd {
+		cmd := command()
+		cmd.Env = append(cmd.Env, testdir.Variable+"=", "TMPDIR="+tmp)
+		return cmd
+	}
 }
 
 // startTest starts and initializes the nodes of a new test.
 func startTest(t *testing.T, command func() *exec.Cmd, ids ...string) *processes {
-	p := &processes{network: newNetwork(t, 0, ids...)}
-	p.busy = longWait
+	p := newProcesses(t, ids...)
 	p.launchAll(command)
 	return p
 }
@@ -36,19 +38,6 @@ func (p *processes) launchAll(command func() *exec.Cmd) {
 		p.launch(id, command())
 	}
 	p.init()
-}
-
-// killAll kills only the processes that the test has started, as Maelstrom does. A node behind a
-// wrapper exits at the end of its input.
-func (p *processes) killAll() {
-	for _, node := range p.nodes {
-		_ = node.Process.Kill()
-	}
-	for _, node := range p.nodes {
-		_ = node.in.Close()
-		_ = node.Wait() // its error reports the kill
-	}
-	p.nodes = nil
 }
 
 // wantOutcome is want at n1. It repeats the request while a busy machine delays the election.
@@ -65,6 +54,7 @@ func (p *processes) wantOutcome(want, kind, members string) {
 }
 
 func TestWriteSurvivesAKillOfAllNodesButNotItsTest(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
 		name, wrapper string
 		ids           []string
@@ -79,11 +69,15 @@ func TestWriteSurvivesAKillOfAllNodesButNotItsTest(t *testing.T) {
 			if runtime.GOOS != "linux" && !strings.HasPrefix(c.wrapper, "exec") {
 				t.Skip("only Linux shows which ancestors are wrappers")
 			}
-			asMaelstrom(t)
-			command := func() *exec.Cmd { return exec.Command("sh", "-c", c.wrapper, programPath()) }
+			t.Parallel()
+			command := asMaelstrom(t.TempDir(), func(...string) *exec.Cmd {
+				node := program()
+				shell := exec.Command("sh", "-c", c.wrapper, node.Path)
+				shell.Env = node.Env
+				return shell
+			})
 			p := startTest(t, command, c.ids...)
-			defer p.killAll()
-			for _, value := range []string{"1", "2", "3"} {
+			for _, value := range []string{"1", "2", "3"}[:short.Runs(3)] {
 				p.wantOutcome("write_ok", "write", `"key":1,"value":`+value)
 				p.killAll()
 				p.launchAll(command)
@@ -92,17 +86,15 @@ func TestWriteSurvivesAKillOfAllNodesButNotItsTest(t *testing.T) {
 			p.killAll()
 
 			next := startTest(t, command, c.ids...)
-			defer next.killAll()
 			next.wantOutcome("20", "read", `"key":1`)
 		})
 	}
 }
 
 func TestUsersServiceSurvivesAKill(t *testing.T) {
-	asMaelstrom(t)
-	command := func() *exec.Cmd { return queueProgram() }
+	t.Parallel()
+	command := asMaelstrom(t.TempDir(), queueProgram)
 	p := startTest(t, command, "n1")
-	defer p.killAll()
 	p.wantOutcome("push_ok [7]", "push", `"item":7`)
 	p.killAll()
 	p.launchAll(command)
@@ -110,31 +102,28 @@ func TestUsersServiceSurvivesAKill(t *testing.T) {
 }
 
 func TestNodeWithoutAnIDInInitWritesNoFile(t *testing.T) {
-	asMaelstrom(t)
-	p := &processes{network: newNetwork(t, 0, "n1")}
-	p.launch("n1", exec.Command(programPath()))
-	defer p.killAll()
-	reply := p.expect("c1", 1)
+	t.Parallel()
+	tmp := t.TempDir()
+	p := newProcesses(t, "n1")
+	p.launch("n1", asMaelstrom(tmp, program)())
+	reply := p.Node("n1").Expect("c1", 1)
 	p.line("n1", initLine)
 	if got := p.await(reply, longWait); got != "init_ok" {
 		t.Fatalf("init: %s", got)
 	}
-	if files, _ := os.ReadDir(os.TempDir()); len(files) > 0 {
+	if files, _ := os.ReadDir(tmp); len(files) > 0 {
 		t.Errorf("the node has created %v", files)
 	}
 }
 
 // To the nodes, that looks like a new cluster, except for the numbers in init.
 func TestNodesRefuseIfAllHaveLostTheirFiles(t *testing.T) {
+	t.Parallel()
 	for _, ids := range [][]string{{"n1"}, three} {
-		asMaelstrom(t)
-		command := func() *exec.Cmd { return exec.Command(programPath()) }
-		p := startTest(t, command, ids...)
-		defer p.killAll()
+		p := startTest(t, asMaelstrom(t.TempDir(), program), ids...)
 		p.wantOutcome("write_ok", "write", `"key":1,"value":1`)
 		p.killAll()
-		t.Setenv("TMPDIR", t.TempDir())
-		p.launchAll(command)
+		p.launchAll(asMaelstrom(t.TempDir(), program))
 		p.want("11", "n1", "read", `"key":1`)
 	}
 }

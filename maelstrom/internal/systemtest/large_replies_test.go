@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"maelraft/internal/base/jsonl"
 	"maelraft/maelstrom"
 )
 
@@ -92,7 +93,7 @@ func TestProxyFetchesFewLargeReplies(t *testing.T) {
 		value := `"` + strings.Repeat("x", 2*maxSmallReply) + `"`
 		c.want("write_ok", "n3", "write", `"key":1,"value":`+value)
 		var came []time.Time
-		c.watch(func(_ string, line []byte) {
+		c.watch(func(_ jsonl.Message, line []byte) {
 			if len(line) < maxSmallReply {
 				return
 			}

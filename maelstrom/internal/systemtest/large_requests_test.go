@@ -97,10 +97,10 @@ func TestAcceptedRequestsFitEverywhere(t *testing.T) {
 			leader, cutOff, proxy := ids[0], ids[1], ids[3]
 			end := time.Now().Add(5 * time.Second)
 			n.until(end, "transfer_ok", leader, "transfer", `"node":`+quote(leader))
-			n.cutLink(leader, cutOff, true)
-			n.cutLink(cutOff, leader, true)
-			n.cutLink(proxy, leader, true)
-			n.cutLink(proxy, ids[2], true)
+			n.Cut(leader, cutOff, true)
+			n.Cut(cutOff, leader, true)
+			n.Cut(proxy, leader, true)
+			n.Cut(proxy, ids[2], true)
 			time.Sleep(2 * time.Second)
 			n.ask(proxy, "read", `"key":1`) // finds the member that it can reach
 			for _, r := range c.requests {

@@ -5,6 +5,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"maelraft/internal/base/jsonl"
 )
 
 func TestServesLinKVAtEveryNode(t *testing.T) {
@@ -151,7 +153,7 @@ func TestEveryRequestIsAnsweredOnceAtEndOfInput(t *testing.T) {
 			kind := []string{"read", "write"}[i%2]
 			boxes = append(boxes, c.start(three[i%3], kind, fmt.Sprintf(`"key":%d,"value":%d`, i%5, i)))
 		}
-		c.close()
+		c.Close()
 		counts := map[string]int{}
 		for _, b := range boxes {
 			counts[c.await(b, 5*time.Second)]++
@@ -168,10 +170,10 @@ func TestSilenceAfterInit(t *testing.T) {
 		c := newCluster(t, 0, three...)
 		began := time.Now()
 		var sent []time.Duration
-		c.watch(func(string, []byte) { sent = append(sent, time.Since(began)) })
+		c.watch(func(jsonl.Message, []byte) { sent = append(sent, time.Since(began)) })
 		c.launchAlone("n1", Options{Seed: 1, ElectionTimeout: 20})
 		time.Sleep(time.Second)
-		c.close()
+		c.Close()
 		if len(sent) == 0 || sent[0] < silence {
 			t.Errorf("messages to peers after %v", sent)
 		}

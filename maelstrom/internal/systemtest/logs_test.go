@@ -1,7 +1,6 @@
 package systemtest
 
 import (
-	"bytes"
 	"fmt"
 	"io"
 	"log/slog"
@@ -13,17 +12,14 @@ import (
 	"testing/synctest"
 	"time"
 
+	"maelraft/internal/base/jsonl"
 	"maelraft/internal/base/logs"
 	"maelraft/internal/testkit/short"
 	"maelraft/maelstrom"
 )
 
-var (
-	// leads matches the log line that names the leader of a term.
-	leads = regexp.MustCompile(`msg=leader node=(\S+) term=(\d+) `)
-	// appends matches AppendEntries.
-	appends = regexp.MustCompile(`"type":"append_entries(?:_quietly)?","term":(\d+)`)
-)
+// leads matches the log line that names the leader of a term.
+var leads = regexp.MustCompile(`msg=leader node=(\S+) term=(\d+) `)
 
 // Under partitions, the leader that the logs name for each term is the node that sent its
 // AppendEntries.
@@ -32,11 +28,11 @@ func TestLogsNameTheLeaderOfEachTerm(t *testing.T) {
 		log, truth := &syncBuffer{}, map[string]string{}
 		c := newCluster(t, 5*time.Millisecond, five...)
 		c.logs = log
-		c.seen = func(from string, line []byte) {
-			if m := appends.FindSubmatch(line); m != nil && !bytes.Contains(line, []byte(`"type":"relay"`)) {
-				truth[string(m[1])] += from + " "
+		c.watch(func(m jsonl.Message, _ []byte) {
+			if typ := m.Body.Type(); typ == "append_entries" || typ == "append_entries_quietly" {
+				truth[string(m.Body.Get("term"))] += m.Src + " "
 			}
-		}
+		})
 		c.launch(Options{Seed: 1, MinElectionTimeout: 500}) // as on real machines
 		random := rand.New(rand.NewPCG(1, 1))
 		for range max(30/short.Step(), 5) {
@@ -44,7 +40,7 @@ func TestLogsNameTheLeaderOfEachTerm(t *testing.T) {
 			c.cutAll(func(from, to int) bool { return group[from] < 2 != (group[to] < 2) })
 			time.Sleep(2 * time.Second)
 		}
-		c.close()
+		c.Close()
 		told := map[string]string{}
 		for _, m := range leads.FindAllStringSubmatch(log.text.String(), -1) {
 			told[m[2]] += m[1] + " "
@@ -77,7 +73,7 @@ func TestBlockedStderr(t *testing.T) {
 		time.Sleep(time.Second)
 		n.line("n1", "garbage")
 		time.Sleep(time.Second)
-		n.close()
+		n.Close()
 		all := strings.Join(stderr.writes, "")
 		if !strings.Contains(all, "log lines were lost") || len(stderr.writes) > 2*logs.MaxLines {
 			t.Errorf("%d lines, and no report of lost ones", len(stderr.writes))
@@ -113,7 +109,7 @@ func TestLogsExplainAFailover(t *testing.T) {
 		time.Sleep(2 * time.Second)
 		c.cutAll(func(int, int) bool { return false })
 		time.Sleep(2 * time.Second)
-		c.close()
+		c.Close()
 
 		text := log.text.String()
 		leaders := leads.FindAllStringSubmatch(text, -1)
@@ -145,7 +141,7 @@ func TestLogsExplainTheSuccessorOfADeafLeader(t *testing.T) {
 		time.Sleep(2 * time.Second)
 		c.cutAll(func(_, to int) bool { return to == 0 })
 		time.Sleep(2 * time.Second)
-		c.close()
+		c.Close()
 
 		text := log.text.String()
 		for _, want := range []string{
@@ -180,7 +176,7 @@ func TestLogsExplainARestartWithoutData(t *testing.T) {
 			c.restart("n2", withNewDir())
 			c.initNode("n2", three)
 			time.Sleep(2 * time.Second)
-			c.close()
+			c.Close()
 
 			text := log.text.String()
 			if !regexp.MustCompile(want).MatchString(text) || strings.Contains(text, "forgotten") {

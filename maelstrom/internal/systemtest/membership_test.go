@@ -16,15 +16,15 @@ import (
 )
 
 // members sends a request, and returns the configuration in its reply as text, or its error code.
-func (n *network) members(node, kind, what string) string {
-	n.t.Helper()
-	body := <-n.start(node, kind, what)
+func (c *cluster) members(node, kind, what string) string {
+	c.t.Helper()
+	body := <-c.start(node, kind, what)
 	if code := body.Get("code"); code != nil {
 		return string(code)
 	}
 	var now membersBody
 	if err := json.Unmarshal(body.Get("configuration"), &now); err != nil || string(body.Get("type")) != quote(kind+"_ok") {
-		n.t.Errorf("%s at %s: %s", kind, node, body.Text())
+		c.t.Errorf("%s at %s: %s", kind, node, body.Text())
 	}
 	text := fmt.Sprint(now.Voters)
 	for name, ids := range map[string][]raft.NodeID{" outgoing ": now.Outgoing, " learners ": now.Learners, " witnesses ": now.Witnesses} {
@@ -35,10 +35,10 @@ func (n *network) members(node, kind, what string) string {
 	return strings.NewReplacer("[", "", "]", "").Replace(text)
 }
 
-func (n *network) wantMembers(want, node, kind, what string) {
-	n.t.Helper()
-	if got := n.members(node, kind, what); got != want {
-		n.t.Errorf("%s at %s %s: %s, want %s", kind, node, what, got, want)
+func (c *cluster) wantMembers(want, node, kind, what string) {
+	c.t.Helper()
+	if got := c.members(node, kind, what); got != want {
+		c.t.Errorf("%s at %s %s: %s, want %s", kind, node, what, got, want)
 	}
 }
 
@@ -171,9 +171,9 @@ func TestNewMachine(t *testing.T) {
 		c.want("read_ok 1", "n4", "read", `"key":1`)
 
 		c.isolate("n1", false) // and back, with the old list again
-		c.shutdown["n4"]()
+		c.shutDown("n4")
 		for _, id := range three {
-			c.shutdown[id]()
+			c.shutDown(id)
 			start(id, three)
 			c.serves(id)
 		}

@@ -2,13 +2,15 @@ package systemtest
 
 import (
 	"encoding/json"
-	"math/rand/v2"
 	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"maelraft/internal/base/jsonl"
+	"maelraft/internal/bench/cluster/network"
 	"maelraft/internal/testkit/short"
+	"maelraft/internal/testkit/testcluster"
 )
 
 // Copies reduce the latency where delays vary.
@@ -18,8 +20,7 @@ import (
 // their messages are reordered, so some runs send hardly any copies.
 func TestCopies(t *testing.T) {
 	short.Skip(t, "needs many requests to compare latencies")
-	exponential := (*rand.Rand).ExpFloat64
-	uniform := func(r *rand.Rand) float64 { return 2 * r.Float64() }
+	const exponential, uniform = network.DistExponential, network.DistUniform
 	reads, both := []string{"read"}, []string{"read", "write"}
 
 	t.Run("five nodes, exponential delays", func(t *testing.T) {
@@ -44,8 +45,7 @@ func TestCopies(t *testing.T) {
 
 // Constant delays reorder nothing, so a copy could never arrive first.
 func TestNoCopiesUnderConstantDelays(t *testing.T) {
-	constant := func(*rand.Rand) float64 { return 1 }
-	with := copiesTrial{five, []string{"read", "write"}, constant, 1}.sum(t, true)
+	with := copiesTrial{five, []string{"read", "write"}, network.DistConstant, 1}.sum(t, true)
 	if copies := copiesAmong(t, with.lines); len(copies) > 0 {
 		t.Errorf("%d messages are sent twice, first %s", len(copies), copies[0])
 	}
@@ -56,7 +56,7 @@ func TestNoCopiesUnderConstantDelays(t *testing.T) {
 type copiesTrial struct {
 	ids   []string
 	kinds []string
-	draw  func(*rand.Rand) float64 // a delay, as a multiple of the mean
+	dist  string // of the delays
 	seeds int
 }
 
@@ -64,7 +64,7 @@ type copiesTrial struct {
 type copiesCost struct {
 	startup time.Duration // until the first write and read have succeeded
 	took    time.Duration // the load
-	lines   []string      // between nodes, during the load
+	lines   [][]byte      // between nodes, during the load
 }
 
 // compare runs the trial without copies and with them.
@@ -88,10 +88,8 @@ func (trial copiesTrial) sum(t *testing.T, copies bool) (total copiesCost) {
 
 // run adds the cost of one run to total.
 func (trial copiesTrial) run(t *testing.T, seed uint64, copies bool, total *copiesCost) {
-	const mean = 50 * time.Millisecond
-	random := rand.New(rand.NewPCG(seed, 2))
-	c := newCluster(t, 0, trial.ids...)
-	c.queued = func() time.Duration { return time.Duration(trial.draw(random) * float64(mean)) }
+	delay := network.Delay{Mean: 50 * time.Millisecond, Dist: trial.dist}
+	c := newClusterOn(t, testcluster.Config{Names: trial.ids, Queued: delay, Seed: seed})
 	c.launch(Options{Seed: 1, Thrifty: true, Copies: copies})
 
 	began := time.Now()
@@ -99,7 +97,7 @@ func (trial copiesTrial) run(t *testing.T, seed uint64, copies bool, total *copi
 	total.startup += time.Since(began)
 	time.Sleep(time.Minute) // until the nodes have measured the delays
 
-	c.watch(func(_ string, line []byte) { total.lines = append(total.lines, string(line)) })
+	c.watch(func(_ jsonl.Message, line []byte) { total.lines = append(total.lines, line) })
 	defer c.watch(nil)
 	began = time.Now()
 	var clients sync.WaitGroup
@@ -119,7 +117,7 @@ func (trial copiesTrial) run(t *testing.T, seed uint64, copies bool, total *copi
 // copiesAmong returns the lines that repeat an earlier one. Virtual time stands still while a node
 // works, so two appends that differ only in their commit index can get equal replies, stamps
 // included. Such a reply is not a copy as long as it has a request of its own.
-func copiesAmong(t *testing.T, lines []string) (copies []string) {
+func copiesAmong(t *testing.T, lines [][]byte) (copies [][]byte) {
 	type request struct {
 		from, to  string
 		sentAt    time.Duration
@@ -135,7 +133,7 @@ func copiesAmong(t *testing.T, lines []string) (copies []string) {
 				Times   [4]time.Duration // in microseconds
 			}
 		}
-		if err := json.Unmarshal([]byte(line), &m); err != nil {
+		if err := json.Unmarshal(line, &m); err != nil {
 			t.Fatalf("%v in %s", err, line)
 		}
 		sentAt, echo := m.Body.Times[0], m.Body.Times[1]
@@ -147,7 +145,8 @@ func copiesAmong(t *testing.T, lines []string) (copies []string) {
 		case "append_entries_ok":
 			originals = max(1, requests[request{m.Dest, m.Src, echo, prevIndex}])
 		}
-		if sent[line]++; sent[line] > originals {
+		sent[string(line)]++
+		if sent[string(line)] > originals {
 			copies = append(copies, line)
 		}
 	}

@@ -167,8 +167,8 @@ func TestFollowerCutFromItsLeader(t *testing.T) {
 			follower := c.others(leader)[0]
 			term := c.status(leader).Term
 			time.Sleep(500 * time.Millisecond)
-			c.cutLink(leader, follower, cut.way != "from it")
-			c.cutLink(follower, leader, cut.way != "to it")
+			c.Cut(leader, follower, cut.way != "from it")
+			c.Cut(follower, leader, cut.way != "to it")
 			time.Sleep(time.Second)
 			c.load(time.Second, c.ids...)
 			c.healed()
@@ -353,11 +353,7 @@ type lone struct {
 func alone(t *testing.T, joined bool, test func(*lone)) {
 	synctest.Test(t, func(t *testing.T) {
 		l := &lone{cluster: newCluster(t, 0, three...)}
-		l.watch(func(_ string, line []byte) {
-			m, _ := jsonl.Parse(line) // the network has checked it
-			l.printed = append(l.printed, m)
-		})
-		l.discard("n2", "n3")
+		l.watch(func(m jsonl.Message, _ []byte) { l.printed = append(l.printed, m) })
 		l.launchNode("n1", Options{Seed: 1, ElectionTimeout: 10_000})
 		if joined {
 			l.initNode("n1", []string{"n3", "n2", "n1"})
@@ -446,8 +442,8 @@ func TestFollowerThatReachesOnlyItsLeaderReads(t *testing.T) {
 			followers := c.others(c.ready())
 			c.serveUntil(0)
 			for _, other := range followers[1:] {
-				c.cutLink(followers[0], other, true)
-				c.cutLink(other, followers[0], true)
+				c.Cut(followers[0], other, true)
+				c.Cut(other, followers[0], true)
 			}
 			for pause := range time.Duration(5) {
 				time.Sleep(pause * time.Second)

@@ -2,7 +2,6 @@ package systemtest
 
 import (
 	"fmt"
-	"math/rand/v2"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -10,7 +9,9 @@ import (
 	"testing/synctest"
 	"time"
 
+	"maelraft/internal/bench/cluster/network"
 	"maelraft/internal/testkit/short"
+	"maelraft/internal/testkit/testcluster"
 	"maelraft/maelstrom"
 	"maelraft/maelstrom/service"
 )
@@ -92,7 +93,9 @@ func TestSlowFollowerAnswersInTime(t *testing.T) {
 		runRow(t, fmt.Sprint(slow), len(slow) > 1, func(t *testing.T) {
 			c := startCluster(t, latency, five...)
 			time.Sleep(5 * time.Second)
-			c.slowDown(5*latency, slow...)
+			for _, id := range slow {
+				c.Slow(id, 5*latency)
+			}
 			var clients sync.WaitGroup
 			var all tally
 			for i := range 2 * len(five) {
@@ -163,9 +166,10 @@ func TestEveryRequestIsAnsweredInTime(t *testing.T) {
 	} {
 		mean := row.mean
 		runRow(t, mean.String(), row.slow, func(t *testing.T) {
-			random := rand.New(rand.NewPCG(1, uint64(mean)))
-			c := newCluster(t, 0, five...)
-			c.queued = func() time.Duration { return time.Duration(min(random.ExpFloat64(), 6) * float64(mean)) }
+			c := newClusterOn(t, testcluster.Config{
+				Names: five, Seed: 1, MaxBlock: 6 * mean,
+				Queued: network.Delay{Mean: mean, Dist: network.DistExponential},
+			})
 			c.launch(Options{Seed: 1})
 			limit := max(clientTimeout, 10*mean)
 			span := time.Duration(short.Runs(120)) * limit // as many cuts with any delay

@@ -28,7 +28,7 @@ func TestLargeValues(t *testing.T) {
 }
 
 func TestStdoutGone(t *testing.T) {
-	cmd := exec.Command(programPath())
+	cmd := program()
 	in, _ := cmd.StdinPipe()
 	out, _ := cmd.StdoutPipe()
 	if err := cmd.Start(); err != nil {
@@ -63,9 +63,8 @@ func TestBadFlagsExitWith254(t *testing.T) {
 		{"--max-election-timeout 50", "--min-election-timeout (100), got 50"},
 		{"--metrics-addr 9100", "--metrics-addr \"9100\" is not like :9100"},
 		{"--data-dir=", "--data-dir is empty"},
-		{"test --bin=", "--bin is empty"},
 	} {
-		out, err := exec.Command(programPath(), strings.Fields(c.args)...).CombinedOutput()
+		out, err := program(strings.Fields(c.args)...).CombinedOutput()
 		exit, ok := err.(*exec.ExitError)
 		if !ok || exit.ExitCode() != 254 || !strings.Contains(string(out), c.says) || strings.Count(string(out), "\n") != 1 {
 			t.Errorf("%s: %v, %s", c.args, err, out)
@@ -84,8 +83,8 @@ func BenchmarkSingleNode(b *testing.B) {
 }
 
 func roundTrips(b *testing.B, kind string, window int) {
-	cmd := exec.Command(programPath())
 	b.Setenv("TMPDIR", b.TempDir())
+	cmd := program()
 	in, _ := cmd.StdinPipe()
 	stdout, _ := cmd.StdoutPipe()
 	if err := cmd.Start(); err != nil {

@@ -6,6 +6,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"maelraft/internal/base/jsonl"
 )
 
 // testMember is a real node n1, the only member. The test plays n2, which forwards requests.
@@ -16,7 +18,7 @@ type testMember struct {
 
 func startMember(t *testing.T) *testMember {
 	o := &testMember{newCluster(t, 0, "n1", "n2"), make(chan proxyOKBody, 100)}
-	o.watch(func(_ string, line []byte) {
+	o.watch(func(_ jsonl.Message, line []byte) {
 		var m struct{ Body proxyOKBody }
 		if err := json.Unmarshal(line, &m); err == nil && m.Body.Type == "proxy_ok" {
 			o.replies <- m.Body
@@ -118,7 +120,7 @@ func TestForwardedRequestIsNotForwardedAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		o := startMember(t)
 		o.wantMembers("n1 learners n2", "n1", "add_learner", `"node":"n2"`)
-		o.close()
+		o.Close()
 
 		out := startProxy(t)
 		out.send("n1", "n3", attempt(1, 1, `{"type":"write","key":1,"value":1,"msg_id":1}`))

@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"maelraft/internal/base/jsonl"
 	"maelraft/raft"
 )
 
@@ -19,8 +20,8 @@ func TestNonMemberFindsAMember(t *testing.T) {
 			c.want("write_ok", "n5", "write", `"key":1,"value":0`)
 			for i, linked := range []string{"n1", "n2", "n3"} {
 				for _, other := range five {
-					c.cutLink("n5", other, other != linked)
-					c.cutLink(other, "n5", other != linked)
+					c.Cut("n5", other, other != linked)
+					c.Cut(other, "n5", other != linked)
 				}
 				c.want("cas_ok", "n5", "cas", fmt.Sprintf(`"key":1,"from":%d,"to":%d`, i, i+1)) // by way of some that do not answer
 				began := time.Now()
@@ -114,7 +115,7 @@ func startProxyWith(t *testing.T, options Options) *testProxy {
 		cluster: newCluster(t, 0, three...), attempts: make(chan sentAttempt, 1<<17),
 		memberRun: 1, applied: 5,
 	}
-	o.watch(func(_ string, line []byte) {
+	o.watch(func(_ jsonl.Message, line []byte) {
 		var m struct {
 			Dest string
 			Body proxyBody
@@ -426,7 +427,7 @@ func TestProxiedRequestsAreBoundedAndAnsweredAtExit(t *testing.T) {
 		if got := o.await(o.start("n3", "write", `"key":1,"value":1`), time.Millisecond); got != "11" {
 			t.Errorf("a request above the limit: %s", got)
 		}
-		o.close()
+		o.Close()
 		for i, box := range boxes {
 			if got, want := o.await(box, time.Millisecond), []string{"13", "11"}[i%2]; got != want {
 				t.Fatalf("%d: %s, want %s", i, got, want)

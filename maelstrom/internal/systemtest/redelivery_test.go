@@ -28,8 +28,8 @@ func testOldPeerMessages(t *testing.T, role, victim string) {
 	recorded := c.record(victim)
 	c.launch(o)
 	time.Sleep(8 * time.Second)
-	c.cutLink("n1", "n2", true) // the two now talk through n3
-	c.cutLink("n2", "n1", true)
+	c.Cut("n1", "n2", true) // the two now talk through n3
+	c.Cut("n2", "n1", true)
 	for _, id := range three {
 		c.serves(id)
 	}

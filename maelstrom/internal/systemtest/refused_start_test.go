@@ -3,7 +3,6 @@ package systemtest
 import (
 	"maps"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"reflect"
 	"strings"
@@ -162,7 +161,7 @@ func TestDamagedIdentityExitsWith255(t *testing.T) {
 	listen := "--listen=" + s.addresses["n1"]
 	for _, flags := range [][]string{nil, {listen}, {listen, "--join", s.addresses["n2"]}} {
 		args := append([]string{"serve", "--id", "n1", "--data-dir", s.path("")}, flags...)
-		cmd := exec.Command(programPath(), args...)
+		cmd := program(args...)
 		out, err := cmd.CombinedOutput()
 		isExplained := strings.Contains(string(out), "identity.json is damaged") &&
 			strings.Contains(string(out), "still reads the log")

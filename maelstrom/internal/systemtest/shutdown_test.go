@@ -1,6 +1,7 @@
 package systemtest
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"strings"
@@ -21,7 +22,7 @@ func TestTermination(t *testing.T) {
 		for k := range 50 {
 			boxes = append(boxes, c.start(leader, "write", fmt.Sprintf(`"key":%d,"value":1`, k)))
 		}
-		c.shutdown[leader]()
+		c.shutDown(leader)
 		for _, b := range boxes {
 			if got := c.await(b, time.Second); got != "write_ok" && got != "11" {
 				t.Errorf("a request was answered %s", got)
@@ -43,7 +44,7 @@ func TestTerminationAlone(t *testing.T) {
 		c.isolate(leader, true)
 		box := c.start(leader, "write", `"key":1,"value":1`)
 		began := time.Now()
-		c.shutdown[leader]()
+		c.shutDown(leader)
 		if took := time.Since(began); took > drainTimeout {
 			t.Errorf("ended after %v", took)
 		}
@@ -73,7 +74,7 @@ func TestTerminationBeforeInit(t *testing.T) {
 			c := newCluster(t, 0, ids...)
 			c.launchNode("n1", Options{Seed: 1})
 			c.init()
-			c.shutdown["n1"]()
+			c.shutDown("n1")
 		}
 	})
 }
@@ -85,7 +86,7 @@ func TestRequestsDuringShutdown(t *testing.T) {
 		n.launchAlone("n1", Options{Seed: 1})
 		waits := n.start("n1", "write", `"key":1,"value":1`) // there is no leader, and none will come
 		synctest.Wait()
-		go n.shutdown["n1"]()
+		go n.shutDown("n1")
 		synctest.Wait()
 		for _, kind := range []string{"write", "transfer"} {
 			if got := n.await(n.start("n1", kind, `"key":1,"value":1`), 100*time.Millisecond); got != "11" {
@@ -95,7 +96,7 @@ func TestRequestsDuringShutdown(t *testing.T) {
 		if got := n.await(waits, drainTimeout); got != "11" {
 			t.Errorf("the request that waited: %s", got)
 		}
-		n.shutdown["n1"]() // it ends although its stdin is open
+		n.shutDown("n1") // it ends although its stdin is open
 	})
 }
 
@@ -104,23 +105,19 @@ func TestBlockedStdout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		stdout := &blockedWriter{open: make(chan struct{})}
 		defer close(stdout.open)
-		f := newFeed()
-		done := make(chan error)
-		go func() { done <- maelstrom.ServeUntil(t.Context(), f, stdout, io.Discard, Options{Seed: 1}) }()
-		write := func(format string, args ...any) {
-			_, _ = fmt.Fprintf(f, `{"src":"c1","dest":"n1","body":`+format+"}\n", args...)
+		c := newCluster(t, 0, "n1")
+		c.run = func(ctx context.Context, in io.Reader, _, stderr io.Writer, o Options) error {
+			return maelstrom.ServeUntil(ctx, in, stdout, stderr, o)
 		}
-		_, _ = io.WriteString(f, initLine)
-		write(`{"type":"write","msg_id":2,"key":1,"value":"%s"}`, strings.Repeat("x", maxRequest/2))
-		for i := range 20 {
-			write(`{"type":"read","msg_id":%d,"key":1}`, i+3)
+		c.launchNode("n1", Options{Seed: 1})
+		c.start("n1", "init", `"node_id":"n1","node_ids":["n1"]`)
+		c.start("n1", "write", `"key":1,"value":`+quote(strings.Repeat("x", maxRequest/2)))
+		for range 20 {
+			c.start("n1", "read", `"key":1`)
 			time.Sleep(10 * time.Millisecond)
 		}
-		_ = f.Close()
 		began := time.Now()
-		if err := <-done; err != nil {
-			t.Error(err)
-		}
+		c.Close()
 		if took := time.Since(began); took > 2*time.Second {
 			t.Errorf("Serve returned after %v", took)
 		}

@@ -52,7 +52,7 @@ func TestTransferErrors(t *testing.T) {
 
 // load records the replies to continuous writes, and the longest gap between two successful ones.
 type load struct {
-	*network
+	*cluster
 	answers map[string]int
 	last    time.Time
 	gap     time.Duration
@@ -98,7 +98,7 @@ func TestTransferUnderLoad(t *testing.T) {
 			c.ready()
 			time.Sleep(2 * time.Second)
 			transfers := short.Runs(10)
-			l := &load{network: c.network, answers: map[string]int{}, last: time.Now()}
+			l := &load{cluster: c, answers: map[string]int{}, last: time.Now()}
 			end := time.Now().Add(time.Duration(transfers+1) * time.Second)
 			var clients []chan struct{}
 			for range 4 {
