@@ -8,8 +8,6 @@ import (
 	"time"
 
 	"github.com/anishathalye/porcupine"
-
-	"maelraft/internal/base/jsonl"
 )
 
 // Maelstrom's error codes, as call returns them.
@@ -18,42 +16,24 @@ const replyUnavailable, replyUnknown, replyMissing, replyMismatch = "11", "13", 
 // swarmForever is longer than any timeout of a node.
 const swarmForever = 20 * time.Minute
 
-// swarmCall identifies a request that awaits its reply.
-type swarmCall struct {
-	at     *swarmProcess
-	client string
-	id     int64
-}
-
 // call sends a request, and returns its reply in short: "ok", a value or an error code. A process
 // must reply exactly once unless it ends, and within a nonzero limit unless it starts or is paused.
 func (s *swarm) call(node, client string, id int64, fields string, limit time.Duration) string {
-	p, reply, sent := s.process(node), make(chan jsonl.Object, 1), s.now()
+	p, sent := s.process(node), s.now()
 	hasLimit := limit > 0 && p.node.Load() != nil
-	s.calls.Store(swarmCall{p, client, id}, reply)
-	p.enqueue(client, fmt.Appendf(nil, `{"msg_id":%d,%s}`, id, fields))
 	select {
-	case body := <-reply:
+	case body := <-p.Ask(client, id, fields):
 		s.record("%s %d at %s since %v: %.80s: %.200s", client, id, node, sent, fields, body.Text())
 		if hasLimit && s.now()-sent > limit && p.pausedUntil.Load() <= sent {
 			s.fail("%s has answered %s %d only after %v", node, client, id, s.now()-sent)
 		}
 		value, _ := body.String("value")
 		return cmp.Or(string(body.Get("code")), strings.TrimRight(value, "<x"), "ok")
-	case <-p.life.Done():
+	case <-p.Dead():
 	case <-time.After(swarmForever):
 		s.fail("%s has not answered %s %d", node, client, id)
 	}
 	return replyUnknown
-}
-
-func (s *swarm) deliverReply(from *swarmProcess, m jsonl.Message) {
-	id, _ := m.Body.Int("in_reply_to")
-	if reply, ok := s.calls.LoadAndDelete(swarmCall{from, m.Dest, id}); ok {
-		reply.(chan jsonl.Object) <- m.Body
-	} else {
-		s.fail("%s has sent a reply that no client awaits: %.200s", from.name, m.Body.Text())
-	}
 }
 
 // swarmOp is an operation of lin-kv. The type create is a cas that creates a missing key.

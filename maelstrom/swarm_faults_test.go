@@ -30,7 +30,7 @@ var swarmFaults = []swarmFault{
 	{name: "witness", cluster: adminRequest("add_witness")},
 	{name: "transfer", cluster: adminRequest("transfer")},
 
-	{name: "kill", node: func(p *swarmProcess, _ *swarmRand) { p.kill() }},
+	{name: "kill", node: func(p *swarmProcess, _ *swarmRand) { p.Kill() }},
 	{name: "terminate", node: (*swarmProcess).shutDown},
 	{name: "pause", node: (*swarmProcess).pause},
 	{name: "kill-in-io", node: diskFailure(simfs.ErrCrash)},
@@ -40,9 +40,9 @@ var swarmFaults = []swarmFault{
 
 	// These have no schedule. They change what the named method does.
 	{name: "power-loss"}, // restart
-	{name: "loss"},       // transmit
-	{name: "duplicate"},  // transmit
-	{name: "reorder"},    // transmit
+	{name: "loss"},       // disturb
+	{name: "duplicate"},  // disturb
+	{name: "reorder"},    // disturb
 	{name: "reencode"},   // reencode
 	{name: "large"},      // encodeValue
 	{name: "retry"},      // runClient
@@ -101,33 +101,33 @@ func (s *swarm) runNodeNemesis(name string, faults []swarmFault, r *swarmRand) {
 		p, f := s.process(name), oneOf(r, faults...)
 		wait := r.upTo(s.FaultInterval * time.Duration(s.Nodes))
 		select {
-		case <-p.ended:
+		case <-p.Ended():
 		case <-time.After(min(wait, s.faultsEnd.Load()-s.now())):
 			if s.has(f.name) && s.faultsAreOn() && p.node.Load() != nil {
 				s.record("FAULT %s %s", f.name, name)
 				f.node(p, r)
 			}
 		}
-		if p.isDead() {
+		if p.IsDead() {
 			p.restart(r)
 		}
 	}
 }
 
 func (p *swarmProcess) restart(r *swarmRand) {
-	<-p.ended
+	<-p.Ended()
 	fs := p.disk.fs
 	if p.has("power-loss") && !r.oneIn(4) {
-		p.record("FAULT power-loss %s", p.name)
+		p.record("FAULT power-loss %s", p.Name)
 		images := fs.Left() // the first has only what was synced
 		fs = simfs.New(oneOf(r, images[0], oneOf(r, images...)))
 	}
 	p.waitUpTo(r, oneOf(r, p.FaultInterval/20, p.FaultInterval))
-	p.start(p.name, fs, r)
+	p.start(p.Name, fs, r)
 }
 
 func (s *swarm) partition(r *swarmRand) {
-	leader, side := s.leader().name, r.subset(s.names)
+	leader, side := s.leader().Name, r.subset(s.names)
 	heal := s.cut(oneOf(r,
 		isolate(leader),
 		func(_, to string) bool { return to == leader },
@@ -138,7 +138,7 @@ func (s *swarm) partition(r *swarmRand) {
 }
 
 func (s *swarm) cutLink(r *swarmRand) {
-	heal := s.cut(separate(oneOf(r, s.leader().name, oneOf(r, s.names...)), oneOf(r, s.names...)))
+	heal := s.cut(separate(oneOf(r, s.leader().Name, oneOf(r, s.names...)), oneOf(r, s.names...)))
 	s.waitUpTo(r, 3*s.FaultInterval)
 	heal()
 }
@@ -155,7 +155,7 @@ func (s *swarm) killAll(r *swarmRand) {
 	if r.oneIn(8) {
 		s.record("FAULT kill-all")
 		for _, name := range s.names {
-			s.process(name).kill()
+			s.process(name).Kill()
 		}
 	}
 }
@@ -190,13 +190,16 @@ func adminRequest(types ...string) func(*swarm, *swarmRand) {
 }
 
 func (p *swarmProcess) shutDown(*swarmRand) {
-	p.terminate()
-	<-p.ended
+	p.Terminate()
+	<-p.Ended()
 }
 
 func (p *swarmProcess) pause(r *swarmRand) {
-	p.pausedUntil.Store(p.now() + r.upTo(p.FaultInterval))
-	p.waitWhilePaused()
+	length := r.upTo(p.FaultInterval)
+	p.pausedUntil.Store(p.now() + length)
+	p.Pause(true) // that also blocks the syncs of its disk
+	time.Sleep(length)
+	p.Pause(false)
 }
 
 func (p *swarmProcess) hangDisk(r *swarmRand) {
@@ -218,6 +221,6 @@ func diskFailure(err error) func(*swarmProcess, *swarmRand) {
 		p.mayFail.Store(true)
 		p.disk.locked(func() { p.disk.failIn, p.disk.failure = 1+r.below(12), err })
 		p.waitUpTo(r, p.FaultInterval)
-		p.kill()
+		p.Kill()
 	}
 }

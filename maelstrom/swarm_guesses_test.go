@@ -26,7 +26,7 @@ const (
 // A trial gets the leader, and one of the other voters.
 func (s *swarm) tryFor(r *swarmRand, condition string, holds func(leader, follower string) bool) {
 	for range trials {
-		config, leader := s.settle(), s.leader().name
+		config, leader := s.settle(), s.leader().Name
 		if s.hasFailed() || holds(leader, oneOf(r, s.votersExcept(config, leader)...)) {
 			return
 		}
@@ -46,7 +46,7 @@ func (s *swarm) checkGuesses(r *swarmRand) {
 	if s.hasFailed() || len(config.Voters) < 3 || slices.ContainsFunc(config.Voters, config.Witness) {
 		return
 	}
-	isFast := s.latency.Load()+s.SyncTime < slowDelay/10
+	isFast := s.latency()+s.SyncTime < slowDelay/10
 	switch {
 	case !isFast:
 		s.checkLeaderFindsDetour(r)
@@ -94,14 +94,14 @@ func (s *swarm) checkSlowFailover(r *swarmRand) {
 		time.Sleep(5*slowDelay + r.upTo(5*slowDelay))
 		defer s.cut(isolate(leader))()
 		time.Sleep(failoverHops * slowDelay)
-		return s.leader().name != leader && s.leader().status().Role == raft.Leader
+		return s.leader().Name != leader && s.leader().status().Role == raft.Leader
 	})
 }
 
 // checkReadsAfterSlowness isolates a follower while the estimates are too long for a retry.
 func (s *swarm) checkReadsAfterSlowness(r *swarmRand) {
 	config, speedUp := s.settleOnSlowNetwork()
-	gone := oneOf(r, s.votersExcept(config, s.leader().name)...)
+	gone := oneOf(r, s.votersExcept(config, s.leader().Name)...)
 	speedUp()
 	defer s.cut(isolate(gone))()
 	time.Sleep(slowDelay) // no message overtakes those that are still in flight
@@ -119,10 +119,10 @@ func (s *swarm) checkReadsAfterSlowness(r *swarmRand) {
 // checkRemovalInSlowness makes a proxy whose last round trip may exceed the clients' timeout.
 func (s *swarm) checkRemovalInSlowness(r *swarmRand) {
 	config, speedUp := s.settleOnSlowNetwork()
-	node := oneOf(r, s.votersExcept(config, s.leader().name)...)
+	node := oneOf(r, s.votersExcept(config, s.leader().Name)...)
 	s.eventually(node+" knows that it is removed", func() bool {
 		fields := fmt.Sprintf(`"type":"remove","node":%q`, node)
-		s.call(s.leader().name, "operator", s.sequence.Add(1), fields, 0)
+		s.call(s.leader().Name, "operator", s.sequence.Add(1), fields, 0)
 		return isProxy(s.process(node).status().Configuration, node)
 	})
 	time.Sleep(s.recoveryLimit()) // the leader stops sending to it
@@ -131,7 +131,7 @@ func (s *swarm) checkRemovalInSlowness(r *swarmRand) {
 }
 
 func (s *swarm) settleOnSlowNetwork() (config raft.Configuration, speedUp func()) {
-	before := s.latency.Load()
+	before := s.latency()
 	s.setLatency(slowDelay)
 	time.Sleep(s.recoveryLimit())
 	return s.settle(), func() { s.setLatency(before) }

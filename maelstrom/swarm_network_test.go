@@ -1,8 +1,10 @@
 package maelstrom
 
 import (
-	"sync/atomic"
 	"time"
+
+	"maelraft/internal/base/jsonl"
+	"maelraft/internal/testkit/testcluster"
 )
 
 // swarmPipeDelay is added to every latency. Without it, an exchange of messages that only a timer
@@ -11,10 +13,8 @@ const swarmPipeDelay = 100 * time.Microsecond
 
 // swarmLink is one direction between two nodes.
 type swarmLink struct {
-	rand        *swarmRand
-	cuts        atomic.Int32 // the number of faults that cut it
-	extraDelay  atomicDuration
-	lastArrival atomicDuration
+	rand *swarmRand
+	cuts int // the number of faults that cut it; guarded by swarm.cutting
 }
 
 func (s *swarm) connect(r *swarmRand) {
@@ -24,22 +24,26 @@ func (s *swarm) connect(r *swarmRand) {
 			s.links[[2]string{from, to}] = &swarmLink{rand: r.fork()}
 		}
 	}
-	s.latency.Store(s.Latency)
+	cfg := testcluster.Config{Names: s.names, Fail: s.fail, Faults: s.disturb}
+	if *swarmMessages {
+		cfg.Watch = func(_ jsonl.Message, line []byte) { s.record("%.400s", line) }
+	}
+	s.cluster = testcluster.New(cfg)
+	s.setLatency(s.Latency)
 }
 
+// latency returns the current one.
+func (s *swarm) latency() time.Duration { return s.cluster.Latency() - swarmPipeDelay }
+
 func (s *swarm) setLatency(latency time.Duration) {
-	s.record("FAULT latency %v", latency)
-	s.latency.Store(latency)
+	s.record("LATENCY %v", latency)
+	s.cluster.SetLatency(latency + swarmPipeDelay)
 }
 
 // delay slows down the links of one node.
 func (s *swarm) delay(node string, extra time.Duration) (heal func()) {
 	s.record("FAULT delay %s %v", node, extra)
-	for ends, l := range s.links {
-		if ends[0] == node || ends[1] == node {
-			l.extraDelay.Store(extra)
-		}
-	}
+	s.cluster.Slow(node, extra)
 	return func() { s.delay(node, 0) }
 }
 
@@ -63,44 +67,46 @@ func (s *swarm) cut(isCut grudge) (heal func()) {
 	var cut [][2]string
 	for _, from := range s.names {
 		for _, to := range s.names {
-			if ends := [2]string{from, to}; from != to && isCut(from, to) {
-				s.links[ends].cuts.Add(1)
-				cut = append(cut, ends)
+			if from != to && isCut(from, to) {
+				cut = append(cut, [2]string{from, to})
 			}
 		}
 	}
 	s.record("FAULT cut %v", cut)
+	s.countCuts(cut, 1)
 	return func() {
 		s.record("HEAL %v", cut)
-		for _, ends := range cut {
-			s.links[ends].cuts.Add(-1)
-		}
+		s.countCuts(cut, -1)
 	}
 }
 
-// transmit passes a message to the process that has the receiver's name when it arrives.
-func (s *swarm) transmit(from, to string, text []byte, receive func(*swarmProcess)) {
-	l := s.links[[2]string{from, to}]
-	isOn := func(fault string) bool { return s.faultsAreOn() && s.has(fault) }
-	if l.cuts.Load() > 0 || isOn("loss") && l.rand.oneIn(s.MessageOdds) {
-		return
+// countCuts keeps a link cut until all the faults that cut it have ended.
+func (s *swarm) countCuts(links [][2]string, change int) {
+	s.cutting.Lock()
+	defer s.cutting.Unlock()
+	for _, ends := range links {
+		s.links[ends].cuts += change
+		s.cluster.Cut(ends[0], ends[1], s.links[ends].cuts > 0)
 	}
-	if *swarmMessages {
-		s.record("%s -> %s %.400s", from, to, text)
+}
+
+// disturb is testcluster.Config.Faults. It loses, reorders and duplicates messages.
+func (s *swarm) disturb(from, to string, delay time.Duration) []time.Duration {
+	delays, r := []time.Duration{delay}, s.links[[2]string{from, to}].rand
+	if !s.faultsAreOn() {
+		return delays
 	}
-	latency := s.latency.Load() + l.extraDelay.Load() + swarmPipeDelay
-	delay := max(latency, l.lastArrival.Load()+1-s.now()) // keeps the order
-	l.lastArrival.Store(s.now() + delay)
-	if isOn("reorder") {
-		delay = l.rand.upTo(2 * latency)
+	if s.has("loss") && r.oneIn(s.MessageOdds) {
+		return nil
 	}
-	deliver := func() { receive(s.process(to)) }
-	time.AfterFunc(delay, deliver)
-	if isOn("duplicate") && l.rand.oneIn(s.MessageOdds) {
-		time.AfterFunc(l.rand.upTo(oneOf(l.rand, 3*latency, 3*time.Second)), func() {
-			if isOn("duplicate") { // a late copy would extend the fault into the checks of progress
-				deliver()
-			}
-		})
+	if s.has("reorder") {
+		delays[0] = r.upTo(2 * delay)
 	}
+	if s.has("duplicate") && r.oneIn(s.MessageOdds) {
+		// A later copy would extend the fault into the checks of progress.
+		if late := r.upTo(oneOf(r, 3*delay, 3*time.Second)); s.now()+late < s.faultsEnd.Load() {
+			delays = append(delays, late)
+		}
+	}
+	return delays
 }

@@ -1,18 +1,20 @@
 package maelstrom
 
 import (
+	"bufio"
 	"bytes"
 	"context"
+	"encoding/base64"
 	"encoding/json"
 	"fmt"
 	"io"
 	"log/slog"
 	"regexp"
 	"sync/atomic"
-	"time"
 
 	"maelraft/internal/base/jsonl"
 	"maelraft/internal/testkit/simfs"
+	"maelraft/internal/testkit/testcluster"
 	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/backend/drops"
 	"maelraft/maelstrom/internal/node/overlay"
@@ -20,34 +22,22 @@ import (
 	"maelraft/raft"
 )
 
-// swarmProcess is one run of a node. It is also the node's stdin and stdout.
+// swarmProcess is one run of a node. Once it is dead, it changes no file.
 type swarmProcess struct {
 	*swarm
-	name string
+	*testcluster.Node
 	rand *swarmRand
 	disk *swarmDisk
 	node atomic.Pointer[runningNode] // nil until init
 
-	life            context.Context // a killed process changes no file, and sends nothing
-	kill, terminate context.CancelFunc
-	ended           chan struct{}
-	startKind       backend.Start
-	pausedUntil     atomicDuration
-	mayFail         atomic.Bool // its disk returns an error
-
-	stdin          chan []byte
-	unread, unsent []byte
+	startKind   backend.Start
+	pausedUntil atomicDuration
+	mayFail     atomic.Bool // its disk returns an error
 }
 
 // start starts a process on a file system, and sends it init.
 func (s *swarm) start(name string, fs *simfs.FS, r *swarmRand) {
-	p := &swarmProcess{
-		swarm: s, name: name, rand: r.fork(),
-		ended: make(chan struct{}), stdin: make(chan []byte, 4096),
-	}
-	var signal context.Context
-	p.life, p.kill = context.WithCancel(context.Background())
-	signal, p.terminate = context.WithCancel(context.Background())
+	p := &swarmProcess{swarm: s, Node: s.cluster.Add(name), rand: r.fork()}
 	p.disk = &swarmDisk{p: p, fs: fs}
 	fs.Reopen()
 	fs.Fault = p.disk.fault
@@ -56,10 +46,12 @@ func (s *swarm) start(name string, fs *simfs.FS, r *swarmRand) {
 		p.startKind = backend.Restart
 	}
 	ids, _ := json.Marshal(s.names)
-	p.enqueue("init", fmt.Appendf(nil,
-		`{"type":"init","msg_id":1,"node_id":%q,"node_ids":%s}`, name, ids))
+	p.Ask("init", 1, fmt.Sprintf(`"type":"init","node_id":%q,"node_ids":%s`, name, ids))
 	s.processes.Store(name, p)
-	go p.serve(signal, p.drawApp(r))
+	a := p.drawApp(r)
+	p.Start(func(signal context.Context, in io.Reader, out io.Writer) {
+		p.serve(signal, &swarmInput{p: p, in: bufio.NewReader(in)}, out, a)
+	})
 }
 
 // drawApp gives each process its own options, since a rolling restart may change them.
@@ -75,17 +67,15 @@ func (p *swarmProcess) drawApp(r *swarmRand) app {
 	a.tune = func(s *raft.Settings) {
 		s.TrailingBytes, s.ChunkBytes, s.SnapshotBytes = p.TrailingBytes, p.ChunkBytes, p.SnapshotBytes
 	}
-	p.record("START %s thrifty=%v early-commit=%v reads=%s", p.name, a.Thrifty, earlyCommit, a.Reads)
+	p.record("START %s thrifty=%v early-commit=%v reads=%s", p.Name, a.Thrifty, earlyCommit, a.Reads)
 	return a
 }
 
 // serve runs the node as runNode does, and checks how it ends.
-func (p *swarmProcess) serve(signal context.Context, a app) {
-	defer close(p.ended)
-	defer p.kill()
+func (p *swarmProcess) serve(signal context.Context, in io.Reader, out io.Writer, a app) {
 	log := slog.New(slog.NewTextHandler(swarmLog{p}, nil))
 	counter := drops.New(log)
-	err := stdio.Run(signal, p, p, stdio.Config{
+	err := stdio.Run(signal, in, out, stdio.Config{
 		RequestTypes: a.service.RequestTypes(), PeerTypes: overlay.PeerTypes(), Drops: counter, Log: log,
 		Start: func(c backend.Cluster) (backend.Backend, error) {
 			c.Start = p.startKind
@@ -101,18 +91,18 @@ func (p *swarmProcess) serve(signal context.Context, a app) {
 		},
 	})
 	stoppedInInit := p.node.Load() == nil && signal.Err() != nil
-	if p.isDead() || p.mayFail.Load() || stoppedInInit {
+	if p.IsDead() || p.mayFail.Load() || stoppedInInit {
 		return
 	}
 	p.disk.locked(func() {
 		if err != nil || p.disk.open > 0 {
-			p.fail("%s has ended with %d open files: %v", p.name, p.disk.open, err)
+			p.fail("%s has ended with %d open files: %v", p.Name, p.disk.open, err)
 		}
 	})
 }
 
 func (p *swarmProcess) status() raft.Status {
-	if n := p.node.Load(); n != nil && !p.isDead() {
+	if n := p.node.Load(); n != nil && !p.IsDead() {
 		return n.Status()
 	}
 	return raft.Status{}
@@ -124,69 +114,42 @@ func (s *swarm) process(name string) *swarmProcess {
 	return p
 }
 
-func (p *swarmProcess) isDead() bool { return p.life.Err() != nil }
-
-// waitWhilePaused blocks stdin, stdout and syncs. The timers go on, unlike in a stopped process.
-func (p *swarmProcess) waitWhilePaused() {
-	if left := p.pausedUntil.Load() - p.now(); left > 0 {
-		time.Sleep(left)
-	}
-}
-
-func (p *swarmProcess) enqueue(from string, body []byte) {
-	select {
-	case p.stdin <- append(p.reencode(jsonl.AppendMessage(nil, from, p.name, body)), '\n'):
-	default: // a full queue loses the message
-	}
-}
-
-func (p *swarmProcess) Read(b []byte) (int, error) {
-	if len(p.unread) == 0 {
-		select {
-		case p.unread = <-p.stdin:
-		case <-p.life.Done():
-			return 0, io.EOF
-		}
-	}
-	for p.waitWhilePaused(); len(p.stdin) > 0; {
-		p.unread = append(p.unread, <-p.stdin...)
-	}
-	n := copy(b, p.unread)
-	p.unread = p.unread[n:]
-	return n, nil
-}
-
-func (p *swarmProcess) Write(b []byte) (int, error) {
-	p.waitWhilePaused()
-	for p.unsent = append(p.unsent, b...); ; {
-		line, rest, isWhole := bytes.Cut(p.unsent, []byte("\n"))
-		if !isWhole || p.isDead() {
-			return len(b), nil
-		}
-		p.unsent = rest
-		switch m, err := jsonl.Parse(line); {
-		case err != nil || m.Src != p.name:
-			p.fail("%s has printed %s", p.name, line)
-		case m.Dest[0] == 'n':
-			body := m.Body.Text()
-			p.transmit(p.name, m.Dest, body, func(to *swarmProcess) { to.enqueue(p.name, body) })
-		case m.Dest != "init":
-			p.deliverReply(p, m)
-		}
-	}
-}
-
+// sendFrame sends a binary frame in a message, from which swarmInput takes it.
 func (p *swarmProcess) sendFrame(to, typ string, frame []byte) bool {
-	frame = bytes.Clone(frame)
-	if !p.isDead() {
-		p.transmit(p.name, to, []byte(typ), func(to *swarmProcess) {
-			to.waitWhilePaused()
-			if n := to.node.Load(); n != nil {
-				n.ReceiveFrame(p.name, bytes.Clone(frame))
-			}
-		})
-	}
+	text := base64.StdEncoding.EncodeToString(frame)
+	p.Print(to, fmt.Appendf(nil, `{"type":%q,"frame":"%s"}`, typ, text))
 	return true
+}
+
+// swarmInput is a node's stdin. It hands frames to the node itself, and reencodes the other lines.
+type swarmInput struct {
+	p      *swarmProcess
+	in     *bufio.Reader
+	unread bytes.Buffer
+}
+
+func (i *swarmInput) Read(b []byte) (int, error) {
+	for i.unread.Len() == 0 || i.in.Buffered() > 0 {
+		line, err := i.in.ReadBytes('\n')
+		if err != nil {
+			return 0, err
+		}
+		if !i.p.Served || !i.p.receiveFrame(line) {
+			i.unread.Write(i.p.reencode(line))
+		}
+	}
+	return i.unread.Read(b)
+}
+
+// receiveFrame reports whether a line is one of sendFrame.
+func (p *swarmProcess) receiveFrame(line []byte) bool {
+	m, _ := jsonl.Parse(line) // the cluster has checked it
+	text, isFrame := m.Body.String("frame")
+	if n := p.node.Load(); isFrame && n != nil {
+		frame, _ := base64.StdEncoding.DecodeString(text)
+		n.ReceiveFrame(m.Src, frame)
+	}
+	return isFrame
 }
 
 // swarmLog fails the test at a line that no correct node logs.
@@ -196,14 +159,14 @@ var alarming = regexp.MustCompile(
 	`panic|BROKEN|LOST|UNREADABLE|FAILED|old copy|restarted without|members (may )?differ|dropped: (bad_|unreadable)`)
 
 func (l swarmLog) Write(line []byte) (int, error) {
-	if l.isDead() {
+	if l.IsDead() {
 		return len(line), nil
 	}
 	_, text, _ := bytes.Cut(bytes.TrimSpace(line), []byte(" "))
-	l.record("%s %s", l.name, text)
+	l.record("%s %s", l.Name, text)
 	isExcused := l.mayFail.Load() && bytes.Contains(text, []byte(errSwarmDisk.Error()))
 	if !bytes.HasPrefix(text, []byte("level=INFO")) && alarming.Match(text) && !isExcused {
-		l.fail("%s has logged %s", l.name, text)
+		l.fail("%s has logged %s", l.Name, text)
 	}
 	return len(line), nil
 }

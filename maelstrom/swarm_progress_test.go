@@ -31,7 +31,7 @@ const (
 
 // hop returns the time for a message and a sync. On a fast network the timers set the pace instead.
 func (s *swarm) hop() time.Duration {
-	return max(s.latency.Load()+s.SyncTime, raft.DefaultMinElectionTimeout/2)
+	return max(s.latency()+s.SyncTime, raft.DefaultMinElectionTimeout/2)
 }
 
 func (s *swarm) recoveryLimit() time.Duration { return recoveryTime + recoveryHops*s.hop() }
@@ -109,7 +109,7 @@ func (s *swarm) checkRecovery(*swarmRand) {
 	for _, key := range slices.Sorted(maps.Keys(s.history)) {
 		reads.Go(func() {
 			s.eventually("the final read of "+key+" is served", func() bool {
-				return isServed(s.execute("final", swarmOp{typ: "read", key: key}, s.leader().name))
+				return isServed(s.execute("final", swarmOp{typ: "read", key: key}, s.leader().Name))
 			})
 		})
 	}
@@ -125,7 +125,7 @@ func (s *swarm) checkPartition(r *swarmRand) {
 	if s.hasFailed() {
 		return
 	}
-	p := s.drawPartition(r, config, s.leader().name)
+	p := s.drawPartition(r, config, s.leader().Name)
 	defer s.cut(p.isCut)()
 	s.checkServes("with "+p.name, config, p.nodes, partitionHops*p.hop)
 }

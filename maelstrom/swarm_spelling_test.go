@@ -10,15 +10,15 @@ import (
 	"maelraft/internal/base/jsonl"
 )
 
-// reencode parses a message and writes it again, as the official Maelstrom does: the envelope gets
-// an id, and the fields of any object can change their order. The decoders' fast paths depend on
-// that order. Unlike the other faults, this one lasts for the whole run.
+// reencode parses a message and writes it again, as the official Maelstrom does: the fields of any
+// object can change their order. The decoders' fast paths depend on that order. Unlike the other
+// faults, this one lasts for the whole run.
 func (s *swarm) reencode(line []byte) []byte {
 	if !s.has("reencode") {
 		return line
 	}
 	r := rand.New(rand.NewPCG(uint64(crc32.ChecksumIEEE(line)), 0))
-	return []byte(respell(gjson.Parse(`{"id":1,`+string(line[1:])), r))
+	return []byte(respell(gjson.ParseBytes(line), r) + "\n")
 }
 
 // respell shuffles only half of the objects, so that a fast path also fails late in a message.
