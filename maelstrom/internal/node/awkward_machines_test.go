@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"maelraft/internal/testkit/testcluster/memdir"
 	"maelraft/maelstrom/service"
 )
 
@@ -203,7 +204,7 @@ type inFile struct {
 }
 
 func newInFile(t *testing.T) counterMachine {
-	file, err := os.Create(filepath.Join(t.TempDir(), "sum"))
+	file, err := os.Create(filepath.Join(memdir.New(t), "sum"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"maelraft/internal/testkit/short"
+	"maelraft/internal/testkit/testcluster/memdir"
 	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/node/backup"
 	"maelraft/maelstrom/service"
@@ -111,7 +112,7 @@ func newAwkwardCluster(
 		return c.made[len(c.made)-1]
 	}
 	_, isSlow := c.newMachine().(*slowCommand)
-	memories, root := map[string]*memory{}, t.TempDir()
+	memories, root := map[string]*memory{}, memdir.New(t)
 	c.configure = func(cfg *Config) {
 		c.starts++
 		if memories[cfg.ID] == nil {

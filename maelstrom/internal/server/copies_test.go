@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"maelraft/internal/base/datadir"
+	"maelraft/internal/testkit/testcluster/memdir"
 	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/server/mesh"
 	"maelraft/raft"
@@ -20,7 +21,7 @@ var threeNodes = []string{"n1", "n2", "n3"}
 // copyOf copies the disk of a node.
 func (c *raftCluster) copyOf(disk *raftDisk) *raftDisk {
 	c.Helper()
-	copied := &raftDisk{dir: filepath.Join(c.TempDir(), "copy"), voters: disk.voters}
+	copied := &raftDisk{dir: filepath.Join(memdir.New(c), "copy"), voters: disk.voters}
 	saved, _ := disk.log.Load()
 	update := raft.Update{HardState: &saved.HardState, Entries: saved.Entries}
 	c.must(copied.log.Write(update))
@@ -207,7 +208,7 @@ func TestCopyOfRunningNodeStops(t *testing.T) {
 		original := c.start(launch{name: "n2", disk: disk})
 		c.expectValue(original, "first", "1")
 		time.Sleep(time.Second)
-		live.dir = filepath.Join(c.TempDir(), "live")
+		live.dir = filepath.Join(memdir.New(c), "live")
 		c.must(os.CopyFS(live.dir, os.DirFS(disk.dir)))
 		twin := c.start(launch{name: "n2", address: "new:4000", disk: live})
 		c.expectExit(twin, "which is running")
@@ -353,7 +354,7 @@ func TestRestoredNodeAtAddressOfMemberStops(t *testing.T) {
 			inRecordedCluster(t, func(c *raftCluster) {
 				c.end("n1")
 				for _, name := range voters {
-					disk := &raftDisk{dir: c.TempDir(), voters: voters}
+					disk := &raftDisk{dir: memdir.New(c), voters: voters}
 					identity := mesh.RestoredIdentity("o")
 					c.must(datadir.ReplaceFile(disk.dir, mesh.RestoredIdentityFile, identity))
 					c.start(launch{name: name, peers: voters, disk: disk})

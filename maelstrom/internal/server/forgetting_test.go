@@ -13,6 +13,7 @@ import (
 
 	"maelraft/internal/base/datadir"
 	"maelraft/internal/testkit/short"
+	"maelraft/internal/testkit/testcluster/memdir"
 	"maelraft/maelstrom/internal/backend"
 	"maelraft/raft"
 	"maelraft/raft/driver"
@@ -200,7 +201,7 @@ func TestInterruptedFirstStart(t *testing.T) {
 			c.expectExit(c.start(l), "no space left")
 		},
 		"before it has stored that it has a log": func(c *raftCluster, l launch) {
-			l.disk = &raftDisk{dir: c.TempDir()}
+			l.disk = &raftDisk{dir: memdir.New(c)}
 			l.change = func(cfg *config) {
 				start := cfg.own.Start
 				cfg.own.Start = func(cluster backend.Cluster) (backend.Backend, error) {

@@ -13,6 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"maelraft/internal/testkit/testcluster/memdir"
 	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/backend/drops"
 	"maelraft/maelstrom/internal/node"
@@ -99,7 +100,7 @@ func (c *raftCluster) start(l launch) *raftProcess {
 	c.Helper()
 	p := &raftProcess{disk: l.disk, logs: &logText{}, ended: make(chan struct{}), stop: func() {}}
 	if p.disk == nil {
-		p.disk = &raftDisk{dir: filepath.Join(c.TempDir(), l.name)}
+		p.disk = &raftDisk{dir: filepath.Join(memdir.New(c), l.name)}
 	}
 	cfg := c.network.configOf(l.name, addressOf(l.name))
 	cfg.own, cfg.bootstrap = &Own{Founders: p.disk.voters, Start: p.startNode}, !l.isLocal

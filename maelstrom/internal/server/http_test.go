@@ -519,7 +519,7 @@ func TestFaultsEnd(t *testing.T) {
 		present(200*time.Millisecond, "{}")
 		c.ask("n1/faults", cutFor, 200, "")
 		c.ask("n1/faults", cut, 200, "") // for good
-		present(time.Minute, cut)
+		present(5*time.Second, cut)
 	})
 }
 

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"maelraft/internal/base/datadir"
+	"maelraft/internal/testkit/testcluster/memdir"
 	"maelraft/maelstrom/internal/server/mesh"
 )
 
@@ -87,7 +88,7 @@ func TestClusterThatHasShrunkServesWithoutItsJoinAddress(t *testing.T) {
 // Under Kubernetes, the address of --join has no backend until the restored node is ready.
 func TestRestoredNodeServesBeforeItsJoinAddressAnswers(t *testing.T) {
 	inEmptyCluster(t, func(c *raftCluster) {
-		disk := &raftDisk{dir: c.TempDir(), voters: []string{"n1"}}
+		disk := &raftDisk{dir: memdir.New(c), voters: []string{"n1"}}
 		c.must(datadir.ReplaceFile(disk.dir, mesh.RestoredIdentityFile, mesh.RestoredIdentity("o")))
 		c.start(launch{name: "n1", join: []string{"down:4000"}, disk: disk})
 		c.succeed("n1", `{"type":"write","key":"x","value":1}`)

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"maelraft/internal/testkit/testcluster/memdir"
 	"maelraft/maelstrom/internal/node"
 	"maelraft/maelstrom/service"
 	"maelraft/raft"
@@ -41,7 +42,7 @@ func fragileService() service.Service[queueCommand, queueResult] {
 }
 
 func TestNodeGetsPastAPanicInApply(t *testing.T) {
-	o, one := Options{DataDir: filepath.Join(t.TempDir(), "{node}")}, five[:1]
+	o, one := Options{DataDir: filepath.Join(memdir.New(t), "{node}")}, five[:1]
 	withService(t, fragileService(), o, one, func(t *testing.T, c *cluster) {
 		c.want(`push_ok ["a"]`, "n1", "push", `"item":"a"`)
 		c.want("13", "n1", "push", `"item":"bad"`)
@@ -150,7 +151,7 @@ func TestClientCannotCommitAnUnreadableCommand(t *testing.T) {
 }
 
 func TestNodeStopsAtAnUnreadableEntry(t *testing.T) {
-	o, one := Options{DataDir: filepath.Join(t.TempDir(), "{node}")}, five[:1]
+	o, one := Options{DataDir: filepath.Join(memdir.New(t), "{node}")}, five[:1]
 	withService(t, queueService(), o, one, func(t *testing.T, c *cluster) {
 		c.want(`push_ok ["bad"]`, "n1", "push", `"item":"bad"`)
 		c.want(`push_ok ["bad","a"]`, "n1", "push", `"item":"a"`)

@@ -15,6 +15,7 @@ import (
 	"maelraft/internal/base/jsonl"
 	"maelraft/internal/base/logs"
 	"maelraft/internal/testkit/short"
+	"maelraft/internal/testkit/testcluster/memdir"
 	"maelraft/maelstrom"
 )
 
@@ -164,7 +165,7 @@ func TestLogsExplainARestartWithoutData(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			withNewDir := func() (o Options) {
 				if hasDir {
-					o.DataDir = filepath.Join(t.TempDir(), "{node}")
+					o.DataDir = filepath.Join(memdir.New(t), "{node}")
 				}
 				return o
 			}

@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"maelraft/internal/testkit/testcluster/memdir"
 	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/storage"
 	"maelraft/raft"
@@ -142,7 +143,7 @@ func TestFailedChangesAreAnsweredInTime(t *testing.T) {
 // nodes, and the new one becomes a voter.
 func TestNewMachine(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		dir := t.TempDir()
+		dir := memdir.New(t)
 		four := append(slices.Clone(three), "n4")
 		c := newCluster(t, time.Millisecond, four...)
 		start := func(id string, ids []string) {

@@ -9,6 +9,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"maelraft/internal/testkit/testcluster/memdir"
 )
 
 // Everything that the old process received is delivered again: RPCs, their replies and relays,
@@ -23,7 +25,7 @@ func TestOldPeerMessagesAfterRestart(t *testing.T) {
 }
 
 func testOldPeerMessages(t *testing.T, role, victim string) {
-	o := Options{Seed: 1, Reads: "lease", DataDir: filepath.Join(t.TempDir(), "{node}")}
+	o := Options{Seed: 1, Reads: "lease", DataDir: filepath.Join(memdir.New(t), "{node}")}
 	c := newCluster(t, time.Millisecond, three...)
 	recorded := c.record(victim)
 	c.launch(o)
@@ -77,7 +79,7 @@ func testOldPeerMessages(t *testing.T, role, victim string) {
 // again. An old init starts the node, and the new init is still answered.
 func TestOldClientMessagesAfterRestart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		o := Options{Seed: 1, DataDir: filepath.Join(t.TempDir(), "{node}")}
+		o := Options{Seed: 1, DataDir: filepath.Join(memdir.New(t), "{node}")}
 		c := startClusterWith(t, o, 0, "n1")
 		writeOnce := func() {
 			t.Helper()
@@ -109,7 +111,7 @@ func TestOldProxyRepliesAfterRestart(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				o := Options{Seed: 1, InitialVoters: 1}
 				if storage == "disk" {
-					o.DataDir = filepath.Join(t.TempDir(), "{node}")
+					o.DataDir = filepath.Join(memdir.New(t), "{node}")
 				}
 				c := startClusterWith(t, o, time.Millisecond, "n1", "n2")
 				recorded := c.record("n2")
@@ -142,7 +144,7 @@ func TestOldProxyRepliesAfterRestart(t *testing.T) {
 // would undo a later change.
 func TestOldProxiedRequestsAfterRestart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		o := Options{Seed: 1, InitialVoters: 1, DataDir: filepath.Join(t.TempDir(), "{node}")}
+		o := Options{Seed: 1, InitialVoters: 1, DataDir: filepath.Join(memdir.New(t), "{node}")}
 		c := startClusterWith(t, o, time.Millisecond, three...)
 		recorded := c.record("n1")
 		time.Sleep(time.Second)
