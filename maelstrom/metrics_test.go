@@ -74,11 +74,19 @@ func nodeWithMetrics(t *testing.T) (address string) {
 	return address
 }
 
-// A node on stdin and stdout serves its own metrics.
+// A node on stdin and stdout serves its own metrics and probes.
 func TestMetricsOfANode(t *testing.T) {
 	t.Parallel()
 	address := nodeWithMetrics(t)
 	client := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
+	for _, path := range []string{"/livez", "/readyz"} {
+		response, err := client.Get("http://" + address + path)
+		must(t, err)
+		_ = response.Body.Close()
+		if response.StatusCode != http.StatusOK {
+			t.Errorf("%s: %s", path, response.Status)
+		}
+	}
 	response, err := client.Get("http://" + address + "/metrics")
 	must(t, err)
 	defer response.Body.Close()
@@ -145,18 +153,5 @@ func TestRefusalsAreCountedInMetrics(t *testing.T) {
 	}
 	if !maps.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
-	}
-}
-
-// A node on stdin and stdout has the probes too.
-func TestProbesOfANode(t *testing.T) {
-	t.Parallel()
-	address := nodeWithMetrics(t)
-	for _, path := range []string{"/livez", "/readyz"} {
-		response, err := http.Get("http://" + address + path)
-		must(t, err)
-		if response.Body.Close(); response.StatusCode != http.StatusOK {
-			t.Errorf("%s: %s", path, response.Status)
-		}
 	}
 }

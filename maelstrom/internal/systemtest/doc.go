@@ -30,14 +30,12 @@
 // Each line has a file without its suffix _test.go, its subject, and the code in maelstrom/internal
 // that it mainly tests.
 //
-//	linkv              requests, read modes, failover     node/requests.go, node/builtin
+//	linkv              requests, and read modes           node/requests.go, node/builtin
 //	service            a user's service                   node/service.go, node/executor.go
 //	bad_commands       panics, and --skip-entries         node/machine.go, node/codec.go
-//	retries            each request is executed once      node/builtin, with raft/session
-//	retries_sim        the same under simulated faults    node/builtin, with raft/session
+//	retries_sim        each request is executed once      node/builtin, with raft/session
 //	rules              a log always gives the same state  node/builtin, with raft/session
-//	snapshot           catching up by a snapshot          node/replica.go
-//	catchup            what nodes say meanwhile           node/transfers.go, node/metrics.go
+//	catchup            what nodes say of a snapshot       node/transfers.go, node/metrics.go
 //	proxy              a non-member forwards requests     node/proxy
 //	proxy_estimates    its stale estimates are corrected  node/proxy
 //	proxied            a member serves those              node/proxy

@@ -63,21 +63,6 @@ func value(text string) kv.Value {
 
 func number(i int) kv.Value { return value(strconv.Itoa(i)) }
 
-// replica is the machine of a lin-kv node, and the store inside it.
-type replica struct {
-	*session.Machine[kv.Command, kv.Result]
-	store *kv.Store `json:"-"` // Machine stores it
-}
-
-func newReplica(limits session.Limits) replica {
-	store := kv.New()
-	m, err := session.New(store, kv.Digest, limits)
-	if err != nil {
-		panic(err)
-	}
-	return replica{m, store}
-}
-
 type statusOK struct {
 	Role            string
 	Term            raft.Term

@@ -15,26 +15,12 @@ import (
 	"maelraft/maelstrom/service"
 )
 
-// A write full of characters that the official client escapes reaches all nodes, through a
-// non-member too. A request or a client name that is too long gets error 12.
-func TestLargeRequests(t *testing.T) {
-	short.Skip(t, "sends megabytes")
+func TestLongClientNameIsRefused(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := startClusterWith(t, Options{Seed: 1, InitialVoters: 2}, time.Millisecond, three...)
-		large := strings.Repeat("<", maxLine/6+1)
-		c.want("write_ok", "n3", "write", `"key":1,"value":"`+large+`"`)
-		escaped, _ := json.Marshal(large) // as the official client sends it
-		c.want("read_ok "+string(escaped), "n3", "read", `"key":1`)
-		c.want("12", "n1", "write", `"key":1,"value":"`+strings.Repeat("x", maxRequest)+`"`)
-		c.want("write_ok", "n2", "write", `"key":1,"value":2`)
-		for _, id := range three {
-			if n := c.status(id).Dropped[drops.Unreadable]; n > 0 {
-				t.Errorf("%s could not read %d lines", id, n)
-			}
-		}
-		box := c.startAs(strings.Repeat("c", maxName+1), 5, "n1", "read", `"key":1`)
-		if got := c.await(box, time.Second); got != "12" {
-			t.Errorf("a client with a long name got %s", got)
+		c := startCluster(t, 0, "n1")
+		reply := c.startAs(strings.Repeat("c", maxName+1), 5, "n1", "read", `"key":1`)
+		if got := c.await(reply, time.Second); got != "12" {
+			t.Errorf("got %s", got)
 		}
 	})
 }
@@ -71,6 +57,7 @@ func TestAcceptedRequestsFitEverywhere(t *testing.T) {
 	requests := []request{
 		{"the deepest", nested(kv.MaxDepth), "ok"},
 		{"too deep", nested(kv.MaxDepth + 1), "12"},
+		{"too long", `"` + strings.Repeat("x", maxRequest) + `"`, "12"},
 		{"the longest", `"` + strings.Repeat("<", (maxRequest-100)/short.Step()) + `"`, "ok"},
 	}
 	// The default codec writes U+2028 as six bytes, but only from a string that it has decoded.

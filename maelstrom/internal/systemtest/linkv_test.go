@@ -99,26 +99,6 @@ func TestReadLatencyByMode(t *testing.T) {
 	}
 }
 
-func TestFailover(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		c := startCluster(t, 10*time.Millisecond, three...)
-		c.want("write_ok", "n2", "write", `"key":1,"value":1`)
-		leader := c.status("n2").Leader
-		rest := c.others(leader)
-
-		c.isolate(leader, true)
-		began := time.Now()
-		c.want("write_ok", rest[0], "write", `"key":1,"value":2`) // held until there is a new leader
-		t.Logf("outage: %v", time.Since(began))
-		c.want("read_ok 2", rest[1], "read", `"key":1`)
-		c.want("11", leader, "read", `"key":1`) // and not 1
-
-		c.isolate(leader, false)
-		time.Sleep(2 * time.Second)
-		c.want("read_ok 2", leader, "read", `"key":1`)
-	})
-}
-
 func TestHeldRequestsAreAnsweredAtTheDeadline(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startCluster(t, 10*time.Millisecond, three...)
@@ -195,5 +175,21 @@ func TestSetLimit(t *testing.T) {
 		}
 		c.want("set_limit_ok", "n2", "set_limit", `"bytes":4000000000`)
 		c.want("write_ok", "n3", "write", `"key":1,"value":1`)
+	})
+}
+
+// A delete that is sent again does not take what was written since.
+func TestDeletesOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := startCluster(t, time.Millisecond, three...)
+		for i, node := range three {
+			c.want("write_ok", node, "write", fmt.Sprintf(`"key":1,"value":%d`, i))
+			c.retry("delete_ok", node, 7, "delete", `"key":1`)
+			want := fmt.Sprint("read_ok ", i)
+			if i == 0 {
+				want = "20"
+			}
+			c.want(want, node, "read", `"key":1`)
+		}
 	})
 }

@@ -110,7 +110,11 @@ func exactlyOnce(t *testing.T, s sim.Swarm) (total int) {
 	config.StreamSnapshots = true
 	c := sim.New(s.Seed, s.Nodes, config, func() driver.StateMachine[command, result] {
 		// As in the node. Otherwise a command with Seen 0 makes one replica record floors.
-		return newReplica(session.Limits{Answers: 8, RequireSeen: true})
+		m, err := session.New(kv.New(), kv.Digest, session.Limits{Answers: 8, RequireSeen: true})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return m
 	}, codec)
 	c.Digest = digest
 	stopped := false

@@ -19,7 +19,11 @@ import (
 func TestRulesBelongToVersions(t *testing.T) {
 	t.Parallel()
 	const hashOfVersion7 = 7416347636740644124
-	machine := newReplica(session.Limits{})
+	// No number is used for two commands, and kv.Digest would hash a full store.
+	machine, err := session.New(kv.New(), func(kv.Command) uint64 { return 1 }, session.Limits{})
+	if err != nil {
+		t.Fatal(err)
+	}
 	results := fnv.New64a()
 	index := raft.Index(0)
 	apply := func(client string, id uint64, op kv.Command) kv.Status {

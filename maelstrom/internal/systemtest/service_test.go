@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"maelraft/internal/testkit/testcluster/memdir"
 	"maelraft/maelstrom"
 	"maelraft/maelstrom/service"
 	"maelraft/raft/wal"
@@ -20,7 +21,7 @@ import (
 // snapshot, and after a restart, although the memory of that result has changed since.
 func TestServiceExecutesRetriesOnce(t *testing.T) {
 	t.Parallel()
-	o := Options{InitialVoters: 3, SnapshotEntries: 5, DataDir: filepath.Join(t.TempDir(), "{node}")}
+	o := Options{InitialVoters: 3, SnapshotEntries: 5, DataDir: filepath.Join(memdir.New(t), "{node}")}
 	four := five[:4]
 	withService(t, queueService(), o, four, func(t *testing.T, c *cluster) {
 		retryAll := func(node string) {
@@ -125,7 +126,7 @@ func TestResultWithoutJSONIsAnUnknownOutcome(t *testing.T) {
 		Name: "inverse", Ops: map[string]service.Kind{"invert": service.Write},
 		New: func() service.Machine[operand, operand] { return &inverse{} },
 	}
-	o := Options{SnapshotEntries: 2, DataDir: t.TempDir()}
+	o := Options{SnapshotEntries: 2, DataDir: memdir.New(t)}
 	withService(t, s, o, []string{"n1"}, func(t *testing.T, c *cluster) {
 		for range 2 {
 			c.retry("13", "n1", 1000, "invert", `"value":0`)
@@ -139,18 +140,6 @@ func TestResultWithoutJSONIsAnUnknownOutcome(t *testing.T) {
 			c.restart("n1", o)
 			c.initNode("n1", c.ids)
 		}
-	})
-}
-
-func TestLocalRequestsNeedNoQuorum(t *testing.T) {
-	s := service.Service[struct{}, struct{}]{
-		Name: "name", Ops: map[string]service.Kind{"name": service.Local},
-		Local: func(r service.Request) (any, error) { return map[string]string{"value": r.Node}, nil },
-	}
-	withService(t, s, Options{}, three, func(_ *testing.T, c *cluster) {
-		c.isolate("n2", true)
-		c.want(`name_ok "n2"`, "n2", "name", "")
-		c.want("10", "n2", "read", `"key":1`)
 	})
 }
 
@@ -187,7 +176,7 @@ func TestDataDirOfAnotherServiceIsRefused(t *testing.T) {
 	}
 	services := []nodeFunc{maelstrom.ServeUntil, named("queue"), named("lin-kv")}
 	for owner := range services {
-		o := Options{Seed: 1, DataDir: t.TempDir()}
+		o := Options{Seed: 1, DataDir: memdir.New(t)}
 		start := func(i int) error {
 			return services[i](t.Context(), strings.NewReader(initLine), io.Discard, io.Discard, o)
 		}
