@@ -1,46 +1,38 @@
-package maelstrom_test
+package maelstrom
 
 import (
-	"bufio"
-	"encoding/json"
+	"context"
 	"fmt"
 	"io"
 	"strings"
 	"testing"
 	"testing/synctest"
 
-	"maelraft/maelstrom"
+	"maelraft/internal/base/jsonl"
+	"maelraft/internal/testkit/testcluster"
 )
 
-// client talks to a node on stdin and stdout.
+var three = []string{"n1", "n2", "n3"}
+
+// client talks to a node.
 type client struct {
-	t       *testing.T
-	stdin   io.Writer
-	replies *bufio.Scanner
-	id      int
+	t    *testing.T
+	node *testcluster.Node
+	id   int64
 }
 
-// withNode runs a test beside node n1 of a cluster. The other nodes do not exist.
+// withNode runs a test beside node n1 of a cluster. The other nodes do not run.
 func withNode(t *testing.T, workload, nodes string, test func(*client)) {
 	synctest.Test(t, func(t *testing.T) {
-		stdin, toNode := io.Pipe()
-		fromNode, stdout := io.Pipe()
-		ended := make(chan error)
-		go func() {
-			o := maelstrom.Options{Seed: 1, Workload: workload}
-			err := maelstrom.ServeUntil(t.Context(), stdin, stdout, io.Discard, o)
-			stdin.Close()
-			stdout.Close()
-			ended <- err
-		}()
-		defer func() {
-			toNode.Close()
-			_, _ = io.Copy(io.Discard, fromNode)
-			if err := <-ended; err != nil {
+		cluster := testcluster.New(testcluster.Config{Names: three, Fail: t.Errorf})
+		defer cluster.Close()
+		c := &client{t: t, node: cluster.Add("n1")}
+		c.node.Start(func(ctx context.Context, in io.Reader, out io.Writer) {
+			o := Options{Seed: 1, Workload: workload}
+			if err := ServeUntil(ctx, in, out, io.Discard, o); err != nil {
 				t.Error(err)
 			}
-		}()
-		c := &client{t: t, stdin: toNode, replies: bufio.NewScanner(fromNode)}
+		})
 		c.call(`init "node_id":"n1","node_ids":` + nodes)
 		test(c)
 	})
@@ -58,29 +50,17 @@ func (c *client) send(request string) string {
 	if fields != "" {
 		fields = "," + fields
 	}
-	fmt.Fprintf(c.stdin, `{"src":"c1","dest":"n1","body":{"type":%q,"msg_id":%d%s}}`+"\n",
-		typ, c.id, fields)
-	for c.replies.Scan() {
-		var m struct {
-			Dest string
-			Body map[string]json.RawMessage
-		}
-		if err := json.Unmarshal(c.replies.Bytes(), &m); err != nil {
-			c.t.Fatal(err)
-		}
-		if m.Dest != "c1" {
-			continue
-		}
-		if string(m.Body["type"]) != `"`+typ+`_ok"` {
-			return "error " + string(m.Body["code"])
-		}
-		delete(m.Body, "type")
-		delete(m.Body, "in_reply_to")
-		text, _ := json.Marshal(m.Body)
-		return string(text[1 : len(text)-1])
+	reply := <-c.node.Ask("c1", c.id, `"type":"`+typ+`"`+fields)
+	if reply.Type() != typ+"_ok" {
+		return "error " + string(reply.Get("code"))
 	}
-	c.t.Fatalf("no reply to %s", request)
-	return ""
+	var rest []string
+	for name, value := range jsonl.Members(reply.Text()) {
+		if name != "type" && name != "in_reply_to" {
+			rest = append(rest, fmt.Sprintf("%q:%s", name, value))
+		}
+	}
+	return strings.Join(rest, ",")
 }
 
 const malformed = "error 12"
