@@ -15,6 +15,9 @@ import (
 
 const anonymous = "c1-abcdefghijkl"
 
+// cheapDigest replaces the default one, which would take most of the time of evictFirstWrites.
+func cheapDigest(a addition) uint64 { return uint64(a.N) }
+
 // evictFirstWrites has each client write twice, and another one displace the first answers.
 func evictFirstWrites(m *machine, clients ...string) {
 	var index raft.Index
@@ -32,9 +35,9 @@ func evictFirstWrites(m *machine, clients ...string) {
 }
 
 func TestOnlyNamedClientsHaveLateRetries(t *testing.T) {
-	m := wrapMachine(t, &counter{}, nil)
+	m := wrapMachine(t, &counter{}, cheapDigest)
 	evictFirstWrites(m, "alice", anonymous)
-	restored := wrapMachine(t, &counter{}, nil)
+	restored := wrapMachine(t, &counter{}, cheapDigest)
 	if err := restored.Restore(m.Snapshot()); err != nil {
 		t.Fatal(err)
 	}
@@ -47,7 +50,8 @@ func TestOnlyNamedClientsHaveLateRetries(t *testing.T) {
 }
 
 func TestComparisonOmitsTheHistory(t *testing.T) {
-	m, earlier := wrapMachine(t, &counter{}, nil), wrapMachine(t, &counter{}, nil)
+	m := wrapMachine(t, &counter{}, cheapDigest)
+	earlier := wrapMachine(t, &counter{}, cheapDigest)
 	earlier.TrackClients(func(string) bool { return false })
 	evictFirstWrites(m, "alice")
 	evictFirstWrites(earlier, "alice")
@@ -65,7 +69,9 @@ func TestComparisonOmitsTheHistory(t *testing.T) {
 func TestMemberSettlesALateRetry(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		replies := make(chan string, 1)
-		n := newTestNode(t, "n1", counterService(&counter{}), func(c *Config) {
+		s := counterService(&counter{})
+		s.Digest = cheapDigest
+		n := newTestNode(t, "n1", s, func(c *Config) {
 			c.Settings.Members = []raft.NodeID{"n1"}
 			c.Send = func(_ string, body []byte) bool {
 				if bytes.Contains(body, []byte(proxy.TypeOK)) {

@@ -3,9 +3,11 @@ package systemtest
 import (
 	"encoding/json"
 	"errors"
+	"fmt"
 	"testing"
 
 	"maelraft/internal/base/cli"
+	"maelraft/internal/testkit/short"
 	"maelraft/maelstrom/internal/operator"
 	"maelraft/maelstrom/service"
 	"maelraft/maelstrom/transport"
@@ -50,8 +52,14 @@ func exitCodeOfCompare(t *testing.T, firstItems ...string) int {
 func TestExitCodeOfStatusCompare(t *testing.T) {
 	t.Parallel()
 	for want, firstItems := range [][]string{{"0", "0", "0"}, {"0", "0", "7"}, {"0"}} {
-		if got := exitCodeOfCompare(t, firstItems...); got != want {
-			t.Errorf("first items %v: exit code %d, want %d", firstItems, got, want)
-		}
+		t.Run(fmt.Sprint(firstItems), func(t *testing.T) {
+			if len(firstItems) > 1 {
+				short.Skip(t, "waits in real time for an election timeout of three seconds")
+			}
+			t.Parallel()
+			if got := exitCodeOfCompare(t, firstItems...); got != want {
+				t.Errorf("exit code %d, want %d", got, want)
+			}
+		})
 	}
 }

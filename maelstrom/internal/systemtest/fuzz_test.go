@@ -5,23 +5,27 @@ import (
 	"encoding/json"
 	"io"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"maelraft/internal/base/jsonl"
+	"maelraft/internal/testkit/short"
 	"maelraft/maelstrom"
 )
 
 // FuzzLine feeds arbitrary bytes to a node, which must keep serving, print only valid lines and
 // exit normally.
 func FuzzLine(f *testing.F) {
-	for _, list := range [][]garbage{badLines(), badMessageIDs(), badRequests(), badRelays(), nonsense("relay", sampleRelay()), nonsense("proxy", sampleProxy()), nonsense("proxy_ok", sampleProxyOK())} {
-		for _, g := range list {
-			if len(g.line) < 4096 {
-				f.Add([]byte(g.line))
-			}
+	seeds := slices.Concat(badLines(), badMessageIDs(), badRequests(), badRelays(),
+		nonsense("relay", sampleRelay()), nonsense("proxy", sampleProxy()),
+		nonsense("proxy_ok", sampleProxyOK()))
+	// TestGarbage and TestNonsenseFromPeers send all of them, without a new node for each.
+	for i := 0; i < len(seeds); i += short.Step() {
+		if len(seeds[i].line) < 4096 {
+			f.Add([]byte(seeds[i].line))
 		}
 	}
 	for kind, body := range sampleBodies() {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"log/slog"
 	"maps"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -33,7 +34,7 @@ func nonsense(kind string, sample map[string]any) []garbage {
 		text, _ := json.Marshal(body)
 		all = append(all, garbage{kind + " with " + name, `{"src":"n2","dest":"n1","body":` + string(text) + `}`, ""})
 	}
-	for field := range sample {
+	for _, field := range slices.Sorted(maps.Keys(sample)) {
 		if field == "type" {
 			continue
 		}

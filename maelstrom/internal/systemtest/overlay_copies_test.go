@@ -24,19 +24,19 @@ func TestCopies(t *testing.T) {
 	reads, both := []string{"read"}, []string{"read", "write"}
 
 	t.Run("five nodes, exponential delays", func(t *testing.T) {
-		without, with := copiesTrial{five, both, exponential, 4}.compare(t)
+		without, with := copiesTrial{five, both, exponential, 4, 0}.compare(t)
 		if with.took > without.took*3/4 || len(with.lines) > 2*len(without.lines) {
 			t.Error("copies must save a quarter of the time, with at most twice the messages")
 		}
 	})
 	t.Run("reads of three nodes, uniform delays", func(t *testing.T) {
-		without, with := copiesTrial{three, reads, uniform, 64}.compare(t)
+		without, with := copiesTrial{three, reads, uniform, 64, time.Minute}.compare(t)
 		if with.took > without.took*8/10 || len(with.lines) > 2*len(without.lines) {
 			t.Error("copies must save a fifth of the time, with at most twice the messages")
 		}
 	})
 	t.Run("reads of three nodes, exponential delays", func(t *testing.T) {
-		without, with := copiesTrial{three, reads, exponential, 16}.compare(t)
+		without, with := copiesTrial{three, reads, exponential, 16, 0}.compare(t)
 		if len(with.lines) > len(without.lines)*3/2 {
 			t.Error("copies must add at most half of the messages")
 		}
@@ -45,7 +45,8 @@ func TestCopies(t *testing.T) {
 
 // Constant delays reorder nothing, so a copy could never arrive first.
 func TestNoCopiesUnderConstantDelays(t *testing.T) {
-	with := copiesTrial{five, []string{"read", "write"}, network.DistConstant, 1}.sum(t, true)
+	kinds, learning := []string{"read", "write"}, short.Runs(time.Minute)
+	with := copiesTrial{five, kinds, network.DistConstant, 1, learning}.sum(t, true)
 	if copies := copiesAmong(t, with.lines); len(copies) > 0 {
 		t.Errorf("%d messages are sent twice, first %s", len(copies), copies[0])
 	}
@@ -58,6 +59,8 @@ type copiesTrial struct {
 	kinds []string
 	dist  string // of the delays
 	seeds int
+	// learning is idle time in which the nodes can notice that few messages are reordered.
+	learning time.Duration
 }
 
 // copiesCost is the sum over the runs of a trial.
@@ -95,7 +98,10 @@ func (trial copiesTrial) run(t *testing.T, seed uint64, copies bool, total *copi
 	began := time.Now()
 	c.servesWithin(time.Minute, "n1")
 	total.startup += time.Since(began)
-	time.Sleep(time.Minute) // until the nodes have measured the delays
+	time.Sleep(5 * time.Second) // until the nodes have measured the delays
+	if copies {
+		time.Sleep(trial.learning)
+	}
 
 	c.watch(func(_ jsonl.Message, line []byte) { total.lines = append(total.lines, line) })
 	defer c.watch(nil)

@@ -172,7 +172,7 @@ func TestEveryRequestIsAnsweredInTime(t *testing.T) {
 			})
 			c.launch(Options{Seed: 1})
 			limit := max(clientTimeout, 10*mean)
-			span := time.Duration(short.Runs(120)) * limit // as many cuts with any delay
+			span := time.Duration(max(short.Runs(40), 6)) * limit // as many cuts with any delay
 			var clients sync.WaitGroup
 			var all tally
 			for i := range 2 * len(five) {

@@ -18,10 +18,10 @@ type testMember struct {
 
 func startMember(t *testing.T) *testMember {
 	o := &testMember{newCluster(t, 0, "n1", "n2"), make(chan proxyOKBody, 100)}
-	o.watch(func(_ jsonl.Message, line []byte) {
-		var m struct{ Body proxyOKBody }
-		if err := json.Unmarshal(line, &m); err == nil && m.Body.Type == "proxy_ok" {
-			o.replies <- m.Body
+	o.watch(func(m jsonl.Message, _ []byte) {
+		var body proxyOKBody
+		if m.Body.Type() == "proxy_ok" && json.Unmarshal(m.Body.Text(), &body) == nil {
+			o.replies <- body
 		}
 	})
 	o.launchAlone("n1", Options{Seed: 1, InitialVoters: 1})

@@ -112,16 +112,13 @@ func startProxy(t *testing.T) *testProxy { return startProxyWith(t, Options{}) }
 
 func startProxyWith(t *testing.T, options Options) *testProxy {
 	o := &testProxy{
-		cluster: newCluster(t, 0, three...), attempts: make(chan sentAttempt, 1<<17),
+		cluster: newCluster(t, 0, three...), attempts: make(chan sentAttempt, 256),
 		memberRun: 1, applied: 5,
 	}
-	o.watch(func(_ jsonl.Message, line []byte) {
-		var m struct {
-			Dest string
-			Body proxyBody
-		}
-		if err := json.Unmarshal(line, &m); err == nil && m.Body.Type == "proxy" {
-			o.attempts <- sentAttempt{m.Body, m.Dest}
+	o.watch(func(m jsonl.Message, _ []byte) {
+		var body proxyBody
+		if m.Body.Type() == "proxy" && json.Unmarshal(m.Body.Text(), &body) == nil {
+			o.attempts <- sentAttempt{body, m.Dest}
 		}
 	})
 	options.Seed, options.InitialVoters = 1, 2
@@ -415,6 +412,7 @@ func TestProxiedRequestsAreBoundedAndAnsweredAtExit(t *testing.T) {
 		p, _ := o.next()
 		o.reply(p, `{"type":"read_ok","value":1,"in_reply_to":#}`)
 		o.await(first, time.Millisecond)
+		o.watch(nil)
 		var boxes []pending
 		const fitting = maxPendingBytes / (32<<10 + 64) // each counts for 32 KiB and its length
 		for i := range fitting {
