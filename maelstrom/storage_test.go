@@ -179,3 +179,15 @@ func TestServedDirectoryUnderMaelstrom(t *testing.T) {
 		mustFail(t, err, want)
 	}
 }
+
+func TestRunIDRefusesTheDirectoryOfAnotherRun(t *testing.T) {
+	dir := t.TempDir()
+	for range 2 {
+		_, _, err := converse(Options{DataDir: dir, RunID: "first"}, "n1", initOne)
+		must(t, err)
+	}
+	_, _, err := converse(Options{DataDir: dir, RunID: "second"}, "n1", initOne)
+	if !errors.As(err, new(*wal.IdentityError)) {
+		t.Errorf("got %v, want an IdentityError", err)
+	}
+}

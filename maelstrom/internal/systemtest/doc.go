@@ -33,8 +33,6 @@
 //	linkv              requests, and read modes           node/requests.go, node/builtin
 //	service            a user's service                   node/service.go, node/executor.go
 //	bad_commands       panics, and --skip-entries         node/machine.go, node/codec.go
-//	retries_sim        each request is executed once      node/builtin, with raft/session
-//	rules              a log always gives the same state  node/builtin, with raft/session
 //	catchup            what nodes say of a snapshot       node/transfers.go, node/metrics.go
 //	proxy              a non-member forwards requests     node/proxy
 //	proxy_estimates    its stale estimates are corrected  node/proxy

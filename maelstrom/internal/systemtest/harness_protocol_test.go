@@ -5,19 +5,15 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
-	"strconv"
 	"time"
 
 	"maelraft/internal/base/bounded"
-	"maelraft/kv"
 	"maelraft/maelstrom"
 	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/backend/drops"
-	"maelraft/maelstrom/internal/node/builtin"
 	"maelraft/maelstrom/internal/node/overlay"
 	"maelraft/maelstrom/internal/stdio"
 	"maelraft/raft"
-	"maelraft/raft/session"
 )
 
 // This file has what the tests know of the node from outside: its limits and its messages.
@@ -44,24 +40,6 @@ const initLine = `{"src":"c1","dest":"n1","body":` +
 
 // Options has a short name here, because nearly every test sets some.
 type Options = maelstrom.Options
-
-// lin-kv's commands and results, as Raft sees them.
-type (
-	command = session.Command[kv.Command]
-	result  = session.Result[kv.Result]
-)
-
-var codec = builtin.LinKV().Codec
-
-func value(text string) kv.Value {
-	v, err := kv.ParseValue([]byte(text))
-	if err != nil {
-		panic(err)
-	}
-	return v
-}
-
-func number(i int) kv.Value { return value(strconv.Itoa(i)) }
 
 type statusOK struct {
 	Role            string

@@ -1,13 +1,11 @@
-package maelstrom
+package builtin
 
 import (
-	"errors"
 	"log/slog"
 	"strings"
 	"testing"
 
 	"maelraft/kv"
-	"maelraft/maelstrom/internal/node/builtin"
 	"maelraft/raft"
 	"maelraft/raft/core"
 	"maelraft/raft/wal"
@@ -17,36 +15,26 @@ import (
 func TestFormat2Commands(t *testing.T) {
 	wide := "[" + strings.Repeat("{},", kv.MaxMembers) + "{}]"
 	text := `{"client":"c1","id":2,"seen":3,"op":"write","key":1,"value":` + wide + `}`
-	if _, err := builtin.LinKV().Codec.Decode([]byte(text)); err == nil {
+	if _, err := LinKV().Codec.Decode([]byte(text)); err == nil {
 		t.Error("an unmarked command may exceed the limits")
 	}
 	old := wal.Format2{Entries: []raft.Entry{
 		{Index: 1}, {Index: 2, Request: core.RequestID{Node: "n1", Seq: 1}, Command: []byte(text)},
 	}}
 	quiet := slog.New(slog.DiscardHandler)
-	must(t, builtin.ConvertFormat2(&old, quiet))
-	c, err := builtin.LinKV().Codec.Decode(old.Entries[1].Command)
+	if err := ConvertFormat2(&old, quiet); err != nil {
+		t.Fatal(err)
+	}
+	c, err := LinKV().Codec.Decode(old.Entries[1].Command)
 	if err != nil || !c.IsFormat2() || c.ID != 2 || c.Op.Value.String() != wide {
 		t.Errorf("marked %t, id %d, %v", c.IsFormat2(), c.ID, err)
 	}
 
 	old.Entries[1].Command = []byte(`{}`)
-	if builtin.ConvertFormat2(&old, quiet) == nil {
+	if ConvertFormat2(&old, quiet) == nil {
 		t.Error("an unreadable command is migrated")
 	}
-	if builtin.ConvertFormat2(&wal.Format2{Snapshot: raft.Snapshot{State: []byte{2}}}, quiet) == nil {
+	if ConvertFormat2(&wal.Format2{Snapshot: raft.Snapshot{State: []byte{2}}}, quiet) == nil {
 		t.Error("an unreadable snapshot is migrated")
-	}
-}
-
-func TestRunIDRefusesTheDirectoryOfAnotherRun(t *testing.T) {
-	dir := t.TempDir()
-	for range 2 {
-		_, _, err := converse(Options{DataDir: dir, RunID: "first"}, "n1", initOne)
-		must(t, err)
-	}
-	_, _, err := converse(Options{DataDir: dir, RunID: "second"}, "n1", initOne)
-	if !errors.As(err, new(*wal.IdentityError)) {
-		t.Errorf("got %v, want an IdentityError", err)
 	}
 }

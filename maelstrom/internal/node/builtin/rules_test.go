@@ -1,4 +1,4 @@
-package systemtest
+package builtin
 
 import (
 	"fmt"
@@ -28,16 +28,16 @@ func TestRulesBelongToVersions(t *testing.T) {
 	index := raft.Index(0)
 	apply := func(client string, id uint64, op kv.Command) kv.Status {
 		index++
-		result := machine.Apply(index, command{Client: client, ID: id, Seen: index - 1, Op: op})
+		result := machine.Apply(index, kvCommand{Client: client, ID: id, Seen: index - 1, Op: op})
 		fmt.Fprintln(results, result.Status, result.Result.Status)
 		return result.Result.Status
 	}
 	write := func(key int, to kv.Value) kv.Command {
-		return kv.Command{Op: kv.Write, Key: value(fmt.Sprint(key)), Value: to}
+		return kv.Command{Op: kv.Write, Key: linKVValue(fmt.Sprint(key)), Value: to}
 	}
-	small, large := value("0"), value(`"`+strings.Repeat("x", 500_000)+`"`)
+	small, large := linKVValue("0"), linKVValue(`"`+strings.Repeat("x", 500_000)+`"`)
 	once := kv.Command{
-		Op: kv.CAS, Key: value(`"once"`), From: small, To: large, CreateIfNotExists: true,
+		Op: kv.CAS, Key: linKVValue(`"once"`), From: small, To: large, CreateIfNotExists: true,
 	}
 	apply("first", 1, once)
 	for i := range session.DefaultAnswers + 10 { // one client asks much, others little

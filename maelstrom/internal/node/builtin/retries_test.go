@@ -1,8 +1,9 @@
-package systemtest
+package builtin
 
 import (
 	"fmt"
 	"hash/fnv"
+	"strconv"
 	"testing"
 	"time"
 
@@ -18,7 +19,7 @@ import (
 // cas. It always knows what the key holds, so a cas that does not match means that something was
 // executed twice, or never, or out of order.
 type chain struct {
-	*sim.Cluster[command, result]
+	*sim.Cluster[kvCommand, result]
 	t       *testing.T
 	name    string
 	id      uint64
@@ -29,6 +30,10 @@ type chain struct {
 	served  int // answers of any kind: with fewer answers remembered than commands in flight, Forgotten is one
 	stopped *bool
 }
+
+type result = session.Result[kv.Result]
+
+func number(i int) kv.Value { return linKVValue(strconv.Itoa(i)) }
 
 // outcome is how a request to a simulated node has ended.
 type outcome = sim.Outcome[result]
@@ -57,7 +62,7 @@ func (c *chain) next() {
 			c.After(30*time.Millisecond, c.next)
 		}
 	}
-	c.Propose(node, command{Client: c.name, ID: c.id, Seen: seen, Op: op}, time.Second, done)
+	c.Propose(node, kvCommand{Client: c.name, ID: c.id, Seen: seen, Op: op}, time.Second, done)
 	c.After(2*time.Second, func() { done(outcome{Err: raft.ErrUnknown}) }) // the node has crashed
 }
 
@@ -79,8 +84,8 @@ func (c *chain) ended(op kv.Command, o outcome) {
 	}
 }
 
-// digest tells apart states of the store or of what is remembered of requests.
-func digest(m driver.StateMachine[command, result]) uint64 {
+// stateDigest tells apart states of the store or of what is remembered of requests.
+func stateDigest(m driver.StateMachine[kvCommand, result]) uint64 {
 	h := fnv.New64a()
 	_, _ = h.Write(m.(driver.Snapshotter).Snapshot())
 	return h.Sum64()
@@ -106,17 +111,17 @@ func TestExactlyOnceUnderFaults(t *testing.T) {
 // exactlyOnce runs one seed, and returns how many operations were executed.
 func exactlyOnce(t *testing.T, s sim.Swarm) (total int) {
 	t.Helper()
-	config := raft.Settings{FirstElection: silence, NoEarlyCommit: s.Seed%2 == 0, NoThrift: s.Seed%4 > 1}
+	config := raft.Settings{FirstElection: 150 * time.Millisecond, NoEarlyCommit: s.Seed%2 == 0, NoThrift: s.Seed%4 > 1}
 	config.StreamSnapshots = true
-	c := sim.New(s.Seed, s.Nodes, config, func() driver.StateMachine[command, result] {
+	c := sim.New(s.Seed, s.Nodes, config, func() driver.StateMachine[kvCommand, result] {
 		// As in the node. Otherwise a command with Seen 0 makes one replica record floors.
 		m, err := session.New(kv.New(), kv.Digest, session.Limits{Answers: 8, RequireSeen: true})
 		if err != nil {
 			t.Fatal(err)
 		}
 		return m
-	}, codec)
-	c.Digest = digest
+	}, LinKV().Codec)
+	c.Digest = stateDigest
 	stopped := false
 	var chains []*chain
 	for i := range 6 {
