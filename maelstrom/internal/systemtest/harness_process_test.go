@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"flag"
 	"io"
 	"os"
 	"os/exec"
@@ -33,6 +34,10 @@ func TestMain(m *testing.M) {
 	case "queue":
 		maelstrom.Main(queueService())
 	default:
+		flag.Parse()
+		if testing.Short() {
+			_ = flag.Set("test.parallel", "8") // the tests in real time mostly wait
+		}
 		goleak.VerifyTestMain(m)
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"maelraft/internal/base/cli"
+	"maelraft/internal/testkit/testcluster/memdir"
 	"maelraft/maelstrom"
 	"maelraft/maelstrom/internal/operator"
 	"maelraft/maelstrom/internal/server"
@@ -45,7 +46,7 @@ func serverOf[C, R any](s service.Service[C, R]) serverFunc {
 
 func newSite(t *testing.T, nodes ...string) *site {
 	s := &site{
-		t: t, dir: t.TempDir(), addresses: map[string]string{}, stops: map[string]func(){},
+		t: t, dir: memdir.New(t), addresses: map[string]string{}, stops: map[string]func(){},
 		run: maelstrom.RunBuiltinServer,
 	}
 	_, err := cli.NewParser("node", &s.node).Parse(nil)
@@ -208,7 +209,7 @@ func (s *site) tryStart(o server.Options) error {
 
 // idleProgram writes a program for --bin that only answers init.
 func (s *site) idleProgram() string {
-	path := s.path("program")
+	path := filepath.Join(s.t.TempDir(), "program")
 	s.must(os.WriteFile(path, []byte(`#!/bin/sh
 read -r init
 echo "$init" | sed 's/.*"src":\("[^"]*"\).*"msg_id":\([0-9]*\).*/{"src":"n1","dest":\1,'\

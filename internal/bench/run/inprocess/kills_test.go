@@ -13,6 +13,7 @@ import (
 	"maelraft/internal/bench/run/inprocess"
 	"maelraft/internal/bench/series"
 	"maelraft/internal/testkit/short"
+	"maelraft/internal/testkit/testcluster/memdir"
 	"maelraft/internal/testkit/testseed"
 )
 
@@ -24,7 +25,7 @@ func TestOwnNodeIsValidUnderRandomKills(t *testing.T) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			t.Parallel()
 			o := options.Default()
-			o.Bin, o.Store, o.Seed = os.Args[0], t.TempDir(), seed
+			o.Bin, o.Store, o.Seed = os.Args[0], memdir.New(t), seed
 			o.Nemesis, o.Rate, o.NodeCount = "kill", 20, oneOf(newDraws(seed), 3, 5)
 			o.DataFlag = "--data-dir"
 			synctest.Test(t, func(t *testing.T) {

@@ -19,6 +19,7 @@ import (
 	"maelraft/internal/bench/series"
 	"maelraft/internal/bench/store"
 	"maelraft/internal/testkit/short"
+	"maelraft/internal/testkit/testcluster/memdir"
 	"maelraft/internal/testkit/testseed"
 )
 
@@ -31,7 +32,7 @@ func testUntil(t *testing.T, crash time.Duration, flags string) (r store.Result,
 	var commands struct {
 		Test bench.TestCommand `cmd:""`
 	}
-	args := append(strings.Fields("test "+flags), "--bin", os.Args[0], "--store", t.TempDir())
+	args := append(strings.Fields("test "+flags), "--bin", os.Args[0], "--store", memdir.New(t))
 	if _, err := cli.NewParser("maelraft", &commands).Parse(args); err != nil {
 		t.Fatal(err)
 	}

@@ -21,6 +21,7 @@ import (
 	"maelraft/internal/bench/series"
 	"maelraft/internal/bench/store"
 	"maelraft/internal/testkit/short"
+	"maelraft/internal/testkit/testcluster/memdir"
 )
 
 var (
@@ -122,7 +123,7 @@ func TestOwnNodeUnderPartialPartitions(t *testing.T) {
 
 // runOwnNode runs a test in virtual time, which must be valid.
 func runOwnNode(t *testing.T, o options.Flags) (r store.Result) {
-	o.Bin, o.Store = os.Args[0], t.TempDir()
+	o.Bin, o.Store = os.Args[0], memdir.New(t)
 	if o.NemesisPlan == "" {
 		o.WatchLeader = "off"
 	}

@@ -21,6 +21,7 @@ import (
 	"maelraft/internal/bench/store"
 	"maelraft/internal/bench/summary"
 	"maelraft/internal/testkit/short"
+	"maelraft/internal/testkit/testcluster/memdir"
 	"maelraft/internal/testkit/testseed"
 )
 
@@ -202,7 +203,7 @@ func playPlan(t *testing.T, plan, flags string) (r store.Result, output string) 
 		Test bench.TestCommand `cmd:""`
 	}
 	args := append(strings.Fields("test --data-flag=--data-dir "+flags),
-		"--bin", os.Args[0], "--store", t.TempDir(), "--nemesis-plan", file)
+		"--bin", os.Args[0], "--store", memdir.New(t), "--nemesis-plan", file)
 	if _, err := cli.NewParser("maelraft", &commands).Parse(args); err != nil {
 		t.Fatal(err)
 	}

@@ -1,5 +1,5 @@
-// Package memdir makes directories for the data of nodes in virtual time. On a disk, their syncs
-// would be most of a test's work.
+// Package memdir makes directories for the data of nodes in tests. On a disk, their syncs would
+// be most of a test's work.
 package memdir
 
 import (
@@ -7,10 +7,13 @@ import (
 	"testing"
 )
 
-// New is t.TempDir in a file system in memory, if the system has one. That may be small, and may
-// not allow programs.
+// New is t.TempDir in a file system in memory, if the system has one. It may not allow programs.
 func New(t testing.TB) string {
-	dir, err := os.MkdirTemp("/dev/shm", "maelraft")
+	parent := root()
+	if parent == "" {
+		return t.TempDir()
+	}
+	dir, err := os.MkdirTemp(parent, "maelraft")
 	if err != nil {
 		return t.TempDir()
 	}
