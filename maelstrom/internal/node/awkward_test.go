@@ -31,8 +31,9 @@ func TestAwkwardMachines(t *testing.T) {
 }
 
 func testAwkwardMachine(t *testing.T, newMachine func(*testing.T) counterMachine) {
-	for seed := range short.Runs(uint64(10)) {
-		for _, streams := range []bool{false, true} {
+	// A streamed run costs much more, because each start and snapshot writes a log file.
+	for streams, seeds := range map[bool]uint64{false: 10, true: 3} {
+		for seed := range short.Runs(seeds) {
 			t.Run(fmt.Sprintf("seed %d, streamed %t", seed, streams), func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
 					newAwkwardCluster(t, newMachine, seed, streams).play()
