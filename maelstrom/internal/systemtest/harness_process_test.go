@@ -76,7 +76,7 @@ type processes struct {
 	allowedLog string
 }
 
-// newProcesses returns a cluster without nodes. It kills those that are left at the end of the test.
+// newProcesses returns a cluster without nodes. At the end of the test, it kills those that run.
 func newProcesses(t *testing.T, ids ...string) *processes {
 	p := &processes{cluster: newCluster(t, 0, ids...)}
 	p.busy = longWait

@@ -111,8 +111,10 @@ func TestExactlyOnceUnderFaults(t *testing.T) {
 // exactlyOnce runs one seed, and returns how many operations were executed.
 func exactlyOnce(t *testing.T, s sim.Swarm) (total int) {
 	t.Helper()
-	config := raft.Settings{FirstElection: 150 * time.Millisecond, NoEarlyCommit: s.Seed%2 == 0, NoThrift: s.Seed%4 > 1}
-	config.StreamSnapshots = true
+	config := raft.Settings{
+		FirstElection: 150 * time.Millisecond, StreamSnapshots: true,
+		NoEarlyCommit: s.Seed%2 == 0, NoThrift: s.Seed%4 > 1,
+	}
 	c := sim.New(s.Seed, s.Nodes, config, func() driver.StateMachine[kvCommand, result] {
 		// As in the node. Otherwise a command with Seen 0 makes one replica record floors.
 		m, err := session.New(kv.New(), kv.Digest, session.Limits{Answers: 8, RequireSeen: true})
