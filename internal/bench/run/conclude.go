@@ -114,6 +114,10 @@ func (b *bench) store(r *store.Result) {
 	}
 	r.Lesson = story.Lesson
 	r.NotChecked = summary.NotChecked(r.Result)
-	b.dir.WriteResult(story, &r.Result, r)
+	page := &story
+	if b.spec.Caller.SkipsPage {
+		page = nil
+	}
+	b.dir.WriteResult(page, &r.Result, r)
 	b.dir.Warn(b.out)
 }

@@ -97,6 +97,9 @@ func Test(ctx context.Context, t spec.Test, stdout io.Writer) (store.Result, err
 func (b *bench) useMachine(m inprocess.Machine) {
 	b.machine, b.clock, b.sleep, b.busy = m, clock.New(), clock.SleepExactly, clock.Saturation
 	switch nodes := b.spec.Nodes; {
+	case m.Nodes != nil:
+		b.launch, b.sleep = m.Nodes, clock.Sleep
+		b.busy = func() func() bool { return func() bool { return m.Saturated } }
 	case nodes.Cluster != nil:
 		injects := len(b.spec.Faults.Names()) > 0
 		b.remote = &remote{nodes: nodes.Cluster, renewal: faultRenewal, injects: injects}
@@ -106,10 +109,6 @@ func (b *bench) useMachine(m inprocess.Machine) {
 	default:
 		b.tempDir, _ = testdir.New() // after an error, a node that needs it reports the same one
 		b.launch = process.Program(nodes.Bin, testdir.Variable+"="+b.tempDir)
-	}
-	if m.Nodes != nil {
-		b.launch, b.sleep = m.Nodes, clock.Sleep
-		b.busy = func() func() bool { return func() bool { return m.Saturated } }
 	}
 	b.evidence.Gauge.Measure = m.Strain
 	if m.Strain == nil {
@@ -139,7 +138,10 @@ func (b *bench) run(ctx context.Context) (_ store.Result, err error) {
 	b.recorder = history.NewRecorder(file.Write, b.stale.observe)
 	b.board = &members.Board{Now: b.recorder.Now}
 	b.fail, b.starved = fail, b.busy()
-	b.watch = clock.NewWatch(inner, func(d time.Duration) { b.recorder.Note("standstill", d, nil) })
+	if b.machine.Nodes == nil { // virtual time has no pauses
+		note := func(d time.Duration) { b.recorder.Note("standstill", d, nil) }
+		b.watch = clock.NewWatch(inner, note)
+	}
 	b.evidence.Gauge.Start(judge.Starting)
 	err = b.test(inner)
 	b.evidence.Gauge.Stop()

@@ -182,8 +182,8 @@ func (w *HistoryWriter) Close() error {
 }
 
 // WriteResult writes the last two files of a run, and sets the StoreErrors of r. document is the
-// content of results.json, and points to a value that contains r.
-func (d *Dir) WriteResult(story result.Story, r *result.Result, document any) {
+// content of results.json, and points to a value that contains r. A nil story gets no page.
+func (d *Dir) WriteResult(story *result.Story, r *result.Result, document any) {
 	written := func(file string, err error) {
 		if err != nil {
 			// A part of the file is of no use, and would keep check from reading the history.
@@ -192,7 +192,10 @@ func (d *Dir) WriteResult(story result.Story, r *result.Result, document any) {
 		d.Record(file, err)
 		r.StoreErrors = d.Errors()
 	}
-	written(result.PageFile, page.Write(d.Path, story))
+	r.StoreErrors = d.Errors()
+	if story != nil {
+		written(result.PageFile, page.Write(d.Path, *story))
+	}
 	text, err := json.MarshalIndent(document, "", "  ")
 	if err == nil {
 		err = safefile.Write(d.Path, resultfile.Name, append(text, '\n'))

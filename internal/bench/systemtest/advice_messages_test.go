@@ -1,8 +1,6 @@
 package systemtest
 
 import (
-	"os"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -193,11 +191,13 @@ func TestFailedTransactionsPrecedeTheEmptyGraph(t *testing.T) {
 
 func TestReportAndAnswerHaveTheMessages(t *testing.T) {
 	t.Parallel()
-	r, output := countingUp.run(t, "echo")
-	page, err := os.ReadFile(filepath.Join(r.Store, result.PageFile))
+	m := countingUp
+	m.page = true
+	r, output := m.run(t, "echo")
+	page := readFile(t, r.Store, result.PageFile)
 	const want = "write_ok (and 19 like it)"
-	if err != nil || !strings.Contains(string(page), want) || !strings.Contains(output, want) {
-		t.Errorf("the report or the output lacks %q; error: %v", want, err)
+	if !strings.Contains(page, want) || !strings.Contains(output, want) {
+		t.Errorf("the report or the output lacks %q", want)
 	}
 }
 

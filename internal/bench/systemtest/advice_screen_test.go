@@ -57,7 +57,11 @@ func (m mistake) checkScreen(t *testing.T, workload, golden string) Result {
 	if err != nil {
 		t.Fatal(err)
 	}
+	m.page = true
 	r, output := m.runOnScreen(t, workload)
+	if r.Failure == nil {
+		checkFilesHaveVerdict(t, r)
+	}
 	term, fitted := emulate(t, output), output
 	if m.linked { // what precedes the answer has Maelstrom's form, at any width
 		fitted = output[max(strings.LastIndex(output, "Result: "), 0):]

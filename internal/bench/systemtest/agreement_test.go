@@ -2,7 +2,6 @@ package systemtest
 
 import (
 	"compress/gzip"
-	"errors"
 	"fmt"
 	"html"
 	"io"
@@ -63,12 +62,13 @@ func checkRunAgrees(t *testing.T, r Result, text string) {
 	if !r.Test.Output.Quiet && !r.Test.Caller.Answers {
 		checkTextAgrees(t, r.Verdict, text)
 	}
-	results, err := os.ReadFile(filepath.Join(r.Store, resultfile.Name))
-	page, pageErr := os.ReadFile(filepath.Join(r.Store, result.PageFile))
-	if err = errors.Join(err, pageErr); err != nil {
-		if len(r.StoreErrors) == 0 { // some tests make the store unwritable
-			t.Errorf("a file is missing, and the run does not say so: %v", err)
-		}
+	checkFilesHaveVerdict(t, r)
+}
+
+// checkFilesHaveVerdict checks results.json, and report.html if the test has asked for it.
+func checkFilesHaveVerdict(t *testing.T, r Result) {
+	t.Helper()
+	if len(r.StoreErrors) > 0 { // some tests make the store unwritable
 		return
 	}
 	var stored struct {
@@ -76,12 +76,15 @@ func checkRunAgrees(t *testing.T, r Result, text string) {
 		Reasons []string
 		Causes  result.Causes
 	}
-	decode(t, string(results), &stored)
+	decode(t, readFile(t, r.Store, resultfile.Name), &stored)
 	if stored.Verdict != r.Verdict || stored.Causes.Verdict(r.Quirks) != r.Verdict ||
 		!slices.Equal(stored.Reasons, stored.Causes.Reasons(r.Quirks)) {
 		t.Errorf("the verdict is %s, but %s has %+v", r.Verdict, resultfile.Name, stored)
 	}
-	_, header, _ := strings.Cut(string(page), `<header class="verdict `)
+	if r.Test.Caller.SkipsPage {
+		return
+	}
+	_, header, _ := strings.Cut(readFile(t, r.Store, result.PageFile), `<header class="verdict `)
 	header, _, _ = strings.Cut(header, "</header>")
 	header = html.UnescapeString(header)
 	passedByOne := r.Verdict == checker.Valid &&
@@ -187,7 +190,7 @@ func TestCheckAgreesWithTest(t *testing.T) {
 		{defect: "shy", workload: "echo", quirks: true, want: checker.Invalid},
 		{defect: "exit-0", workload: options.LinKV, want: checker.Unknown},
 	} {
-		o := toyOptions(t, 1)
+		o := withPage(toyOptions(t, 1)).With(Flags{Rate: 100})
 		o.Workload, o.MaelstromQuirks = c.workload, c.quirks
 		if c.availability != "" {
 			o.Availability = c.availability

@@ -94,7 +94,7 @@ func TestStoppedChallengeHasNoVerdict(t *testing.T) {
 
 func TestJSONOfChallenge(t *testing.T) {
 	for name, wantCode := range map[string]int{"1": exit.Valid, "3a": exit.Invalid} {
-		x := take(t, name, toyOptions(t, 0.1), toys(t), "--time-limit")
+		x := take(t, name, withPage(toyOptions(t, 0.1)), toys(t), "--time-limit")
 		doc := document(t, x.grades, x.err)
 		if passed := wantCode == exit.Valid; doc.Passed != passed || len(doc.Stages) != 1 ||
 			doc.Stages[0].Passed != passed {

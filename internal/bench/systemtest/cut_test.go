@@ -63,7 +63,7 @@ func TestResultOfAChallengeNamesItsCut(t *testing.T) {
 		{gossiping, []string{"VALID\n  Withstood ", " messages.\n  " + note}},
 		{retrying(0), []string{"INVALID", note}},
 	} {
-		o := toyOptions(t, 4).With(Flags{Rate: 20})
+		o := withPage(toyOptions(t, 4)).With(Flags{Rate: 20})
 		node := using(launchSketch(registersReplica(c.sender)))
 		x := take(t, "6b", o, toys(t, node), "--rate", "--time-limit")
 		wantInAnswer(t, x.text, c.want...)

@@ -109,7 +109,8 @@ func TestShareOfALossyLink(t *testing.T) {
 func TestResultNamesTheLinks(t *testing.T) {
 	t.Parallel()
 	const plan = "0 1 slow leader | n0 n2 40ms\n1 2 loss n1 -> n0 100%"
-	r, text := typePlan(t, "--time-limit 2", plan, pingers("n1", 230*time.Millisecond))
+	nodes := pingers("n1", 230*time.Millisecond)
+	r, text := mustRun(t, "", withPage(planOptions(t, 2, plan)), using(nodes))
 	wantInAnswer(t, text, "Withstood 2 faults (1 loss, 1 slow)")
 	for content, wanted := range map[string][]string{
 		text: {"line 1: slowed down the links n1 (the leader) | n0, n2"},

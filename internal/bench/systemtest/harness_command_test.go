@@ -2,6 +2,7 @@ package systemtest
 
 import (
 	"cmp"
+	"context"
 	"encoding/json"
 	"io"
 	"strings"
@@ -46,10 +47,11 @@ func maelstromOptions(t *testing.T, line string) Request {
 		t.Fatalf("%s: %v", line, err)
 	}
 	o.Store = t.TempDir()
+	o.Added.SkipsPage = true
 	return o
 }
 
-// typeTestTo runs maelraft test with the flags, in virtual time.
+// typeTestTo runs maelraft test with the flags, in virtual time and without report.html.
 func typeTestTo(t *testing.T, out io.Writer, flags string, nodes process.Launcher) typedTest {
 	t.Helper()
 	typed := typedTest{store: t.TempDir()}
@@ -57,6 +59,10 @@ func typeTestTo(t *testing.T, out io.Writer, flags string, nodes process.Launche
 	job, err := parseTest(flags)
 	if err != nil {
 		t.Fatal(err)
+	}
+	job.Runner = func(ctx context.Context, o Request, w io.Writer) (Result, error) {
+		o.Added.SkipsPage = true
+		return series.Test(ctx, o, w)
 	}
 	synctest.Test(t, func(t *testing.T) {
 		if typed.stages, err = job.Run(onMachine(t.Context(), nodes), out); err != nil {

@@ -21,6 +21,7 @@ type mistake struct {
 	source  string // a public question or note that describes the mistake
 	options Flags  // those that differ from the defaults
 	linked  bool   // the bench runs under the name maelstrom
+	page    bool   // the test writes report.html
 	// node makes the mistake unless sketch.mended is set. Then it applies the advice and nothing
 	// else, or without advice it is correct.
 	node func(*sketch)
@@ -58,6 +59,7 @@ func (m mistake) testOptions(t *testing.T, workload string) Request {
 		o = maelstromOptions(t, "-w echo").With(Flags{TimeLimit: o.TimeLimit, Seed: o.Seed})
 		o.Nodes, o.Added.Program = o.Nodes[:3], shell.Program{Name: "./maelstrom", Linked: true}
 	}
+	o.Added.SkipsPage = !m.page
 	o.Bin = otherProgram(t) // maelraft's own node gets other advice
 	o = o.With(Flags{Workload: workload, Rate: 50, Latency: 10}).With(m.options)
 	if !m.linked && o.Workload != options.LinKV { // there the default would start a further node

@@ -31,7 +31,7 @@ type (
 // How long a client waits for a reply, and how long the nodes get to converge, in most workloads.
 const replyTimeout, settle = 5 * time.Second, 10 * time.Second
 
-// toyOptions are those of a short test of a toy.
+// toyOptions are those of a short test of a toy, without report.html.
 func toyOptions(t *testing.T, seconds float64) Request {
 	t.Helper()
 	o := Request{Flags: options.Default()}
@@ -42,6 +42,13 @@ func toyOptions(t *testing.T, seconds float64) Request {
 	o.Bin, o.Store = bin, t.TempDir()
 	o.NodeCount, o.Rate, o.TimeLimit, o.Seed = 3, 300, seconds, 7
 	o.WatchLeader = options.WatchOff
+	o.Added.SkipsPage = true
+	return o
+}
+
+// withPage makes a test write report.html, which takes a fifth of its time.
+func withPage(o Request) Request {
+	o.Added.SkipsPage = false
 	return o
 }
 

@@ -45,9 +45,10 @@ type taken struct {
 // take runs what --challenge selects. The flags in given override its options.
 func take(t *testing.T, name string, o Request, run series.Runner, given ...string) (x taken) {
 	job, out := series.Job{Request: o, Given: given, Challenge: name}, &strings.Builder{}
-	job.Runner = func(ctx context.Context, o Request, w io.Writer) (Result, error) {
-		r, err := run(ctx, o, w)
-		x.tests, x.results = append(x.tests, o), append(x.results, r)
+	job.Runner = func(ctx context.Context, test Request, w io.Writer) (Result, error) {
+		test.Added.SkipsPage = o.Added.SkipsPage
+		r, err := run(ctx, test, w)
+		x.tests, x.results = append(x.tests, test), append(x.results, r)
 		return r, err
 	}
 	x.grades, x.err = job.RunChallenge(t.Context(), out)

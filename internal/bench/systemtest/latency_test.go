@@ -1,8 +1,6 @@
 package systemtest
 
 import (
-	"context"
-	"io"
 	"slices"
 	"strings"
 	"testing"
@@ -49,11 +47,7 @@ func TestAdviceOnLatencyTargets(t *testing.T) {
 			t.Parallel()
 			o := toyOptions(t, 2).With(Flags{Rate: 100, Latency: 140})
 			given := []string{"--time-limit", "--latency", "--nemesis"} // without a second test
-			runner := func(ctx context.Context, o Request, w io.Writer) (Result, error) {
-				o.Added.Narrate = nil // run requires the page to have the test's own verdict
-				return toys(t, using(launchSketch(c.node)))(ctx, o, w)
-			}
-			x := take(t, "3d", o, runner, given...)
+			x := take(t, "3d", o, toys(t, using(launchSketch(c.node))), given...)
 			_, answer, _ := strings.Cut(x.text, "Result:")
 			isMissed := x.grades.Verdict() != checker.Valid
 			isAdvised := strings.Contains(answer, "hops")

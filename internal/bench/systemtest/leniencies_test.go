@@ -67,6 +67,7 @@ func TestLeniencyWithholdsOnlyTheOfficialVerdict(t *testing.T) {
 		"retried-final":   {node: failFirstFinalRead, options: counter},
 		"merged-replicas": {node: readLWW},
 	} {
+		m.page = true
 		r, text := m.run(t, "echo")
 		if exit.Code(r.Verdict) != 0 || r.Official != checker.Unknown || len(r.Findings) > 0 {
 			t.Errorf("%s: %s, officially %s, with %v", name, r.Verdict, r.Official, r.Findings)

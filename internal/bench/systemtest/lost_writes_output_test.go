@@ -33,7 +33,9 @@ func TestKillOfOneNodeIsNamedInEveryOutput(t *testing.T) {
 	const want = "the bench killed n0 at 1.00"
 	for _, workload := range durableWorkloads {
 		t.Run(workload, func(t *testing.T) {
-			r, text := killedOnce(t, workload, forgetsLastWrite).run(t, workload)
+			m := killedOnce(t, workload, forgetsLastWrite)
+			m.page = true
+			r, text := m.run(t, workload)
 			_, answer, _ := strings.Cut(text, "Result: INVALID")
 			outputs := map[string]string{"the summary": answer}
 			for _, name := range []string{result.PageFile, resultfile.Name} {

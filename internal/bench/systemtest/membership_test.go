@@ -46,6 +46,7 @@ func TestMembership(t *testing.T) {
 				t.Parallel()
 				o := memberOptions(t, seed+1)
 				o.Nemesis = c.nemesis
+				o.Added.SkipsPage = c.nemesis != faults.Members // checkStore reads the page
 				if strings.Contains(c.nemesis, faults.Kill) {
 					o.DataFlag, o.TimeLimit, o.Latency = toyData, 10, 2
 				}

@@ -79,7 +79,8 @@ func TestWorstFindingComesFirst(t *testing.T) {
 		{"broadcast", crashingSet, "status 3", "it answers request"},
 	} {
 		t.Run(c.workload+"/"+c.first, func(t *testing.T) {
-			r, text := mistake{node: c.node, options: Flags{NodeCount: 5}}.run(t, c.workload)
+			m := mistake{node: c.node, options: Flags{NodeCount: 5}, page: true}
+			r, text := m.run(t, c.workload)
 			outputs := []string{text, outputOfCheck(t, r.Store)}
 			if r.Failure == nil && r.Violations[0].Line == "" { // a history records neither
 				outputs = append(outputs,

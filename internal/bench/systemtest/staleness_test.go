@@ -22,7 +22,8 @@ func TestResultOfAChallengeNamesItsStaleness(t *testing.T) {
 		{plainRead, true, "(stale)"},
 		{unchangingCAS, true, "already has"},
 	} {
-		x := take(t, "4", toyOptions(t, 1), toys(t, using(launchSketch(c.node))), "--time-limit")
+		o := withPage(toyOptions(t, 1))
+		x := take(t, "4", o, toys(t, using(launchSketch(c.node))), "--time-limit")
 		wantInAnswer(t, x.text, c.want)
 		page := readFile(t, x.results[0].Store, result.PageFile)
 		if strings.Contains(x.text, note) != c.named ||

@@ -41,7 +41,7 @@ func TestUnfinishedReplyIsShown(t *testing.T) {
 	want := regexp.MustCompile(`newline.* line is: \{`)
 	for _, workload := range []string{"echo", "broadcast"} { // the second fails in its setup
 		for _, maelstrom := range []bool{false, true} {
-			o := toyOptions(t, 1)
+			o := withPage(toyOptions(t, 1))
 			o.Workload, o.Added.AsMaelstrom = workload, maelstrom
 			r, text, err := run(t, "", o, omitNewlines(0))
 			page, _ := os.ReadFile(filepath.Join(r.Store, result.PageFile))

@@ -23,7 +23,7 @@ func atStart(prepare func(dir string)) func(*machine) {
 // A failure to write the result files does not change the verdict.
 func TestFullStore(t *testing.T) {
 	t.Parallel()
-	o := toyOptions(t, 1)
+	o := withPage(toyOptions(t, 0.2))
 	r, text, err := run(t, "none", o, atStart(func(dir string) {
 		// A directory in its place makes the write fail.
 		for _, name := range []string{resultfile.Name, "report.html"} {

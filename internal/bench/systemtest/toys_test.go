@@ -115,7 +115,7 @@ func TestCrashes(t *testing.T) {
 		t.Run(defect, func(t *testing.T) {
 			t.Parallel()
 			for _, quirks := range []bool{false, true} {
-				o := toyOptions(t, 600)
+				o := withPage(toyOptions(t, 600))
 				o.MaelstromQuirks = quirks
 				// Times out unless the crash ends the test.
 				r, text, err := runProcesses(t.Context(), t, defect, o)
@@ -141,7 +141,7 @@ func TestCrashes(t *testing.T) {
 // TestPartitionedToy combines delays, partitions and status polling.
 func TestPartitionedToy(t *testing.T) {
 	t.Parallel()
-	o := toyOptions(t, 2)
+	o := withPage(toyOptions(t, 2))
 	o.NodeCount, o.Concurrency, o.Latency, o.LatencyDist = 5, "4n", 5, network.DistExponential
 	o.Nemesis, o.NemesisInterval, o.WatchLeader = faults.Partition, 0.4, options.WatchAuto
 	r, text, err := run(t, "none", o)
@@ -313,7 +313,7 @@ func TestAvailability(t *testing.T) {
 // fail it.
 func TestRealProcesses(t *testing.T) {
 	t.Parallel()
-	o := toyOptions(t, 1)
+	o := withPage(toyOptions(t, 0.3))
 	o.Latency, o.WatchLeader = 2, options.WatchAuto
 	r, text, err := runProcesses(t.Context(), t, "none", o)
 	if err != nil || r.Strict == checker.Invalid || r.Figures.Operations.Total == 0 {
@@ -437,7 +437,7 @@ func checkReportFile(t *testing.T, r Result) string {
 // TestReportOfInvalidToy checks the report of a real failed test.
 func TestReportOfInvalidToy(t *testing.T) {
 	t.Parallel()
-	r, out := mustRun(t, "double-reply", toyOptions(t, 1))
+	r, out := mustRun(t, "double-reply", withPage(toyOptions(t, 0.2)))
 	checkMessagesFile(t, r)
 	text := checkReportFile(t, r)
 	if !strings.Contains(text, "a second time") || !strings.Contains(text,

@@ -27,7 +27,7 @@ func TestPassCountsUnservedRequests(t *testing.T) {
 	t.Parallel()
 	const ofOne, ofTwo = "Of the other 3, 2 got error 13", "Of the other 6, 4 got error 13"
 	node := using(launchSketch(failThrice))
-	r, text := mistake{node: failThrice}.run(t, "unique-ids")
+	r, text := mistake{node: failThrice, page: true}.run(t, "unique-ids")
 	wantInAnswer(t, text, "VALID\n  Served 97 of 100 ", ofOne, `"disk full"`)
 	if !strings.Contains(readFile(t, r.Store, result.PageFile), ofOne) {
 		t.Error("the report does not count them")

@@ -46,7 +46,7 @@ func TestPassSaysWhatItWithstood(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			o := toyOptions(t, 3)
+			o := withPage(toyOptions(t, 3))
 			o.Workload, o.Rate, o.NemesisInterval = "g-counter", 50, 0.4
 			o.Concurrency = "50n" // so that some clients are free after a kill
 			r, text := mustRun(t, name, o.With(c.options), using(launchSketch(c.node)))

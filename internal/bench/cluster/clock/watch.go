@@ -67,6 +67,9 @@ func (w *Watch) Stood() time.Duration {
 
 // losses returns the total length of the pauses so far, and that of the shorter delays.
 func (w *Watch) losses() (paused, delayed time.Duration) {
+	if w == nil {
+		return 0, 0
+	}
 	paused = w.Stood()
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -75,6 +78,9 @@ func (w *Watch) losses() (paused, delayed time.Duration) {
 
 // Stop disables the notice callback. It is not called after Stop returns.
 func (w *Watch) Stop() {
+	if w == nil {
+		return
+	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.notice = nil

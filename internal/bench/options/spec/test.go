@@ -164,6 +164,8 @@ type Caller struct {
 	Waiting func(text string)
 	// Narrate, if not nil, edits the contents of report.html, for example to add captions.
 	Narrate func(result.Story) result.Story
+	// SkipsPage leaves out report.html. Most tests of the bench itself would never read it.
+	SkipsPage bool
 }
 
 // Fail calls Failed, if there is one.

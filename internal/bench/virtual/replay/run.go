@@ -277,7 +277,7 @@ func (r *Run) Store(root string, judged *store.Result, origin string) error {
 	if clocks := r.clocks(); clocks != "" {
 		page.Conditions = append(page.Conditions, "drift    "+clocks)
 	}
-	dir.WriteResult(page, &judged.Result, judged)
+	dir.WriteResult(&page, &judged.Result, judged)
 	return nil
 }
 
