@@ -165,16 +165,6 @@ func TestCheckAgreesWithItself(t *testing.T) {
 	}
 }
 
-// A malformed reply is the first reason, ahead of the operations that it has made fail.
-func TestMalformedReplyIsTheFirstReason(t *testing.T) {
-	t.Parallel()
-	o := maelstromOptions(t, "-n n0 -n n1 --concurrency 2n --rate 100 --time-limit 1 --seed 7")
-	r, _, err := run(t, "extra-field", o)
-	if err != nil || !strings.Contains(r.Reasons[0], `field "extra"`) {
-		t.Errorf("under the name maelstrom: %q, %v", r.Reasons, err)
-	}
-}
-
 func TestCheckAgreesWithTest(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {

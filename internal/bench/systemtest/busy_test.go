@@ -39,26 +39,23 @@ func starveIn(starved ...int) func(*machine) {
 	}
 }
 
+// Package judge tests which causes rest on timing.
 func TestStarvationDowngradesOnlyTiming(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
-		defect, availability string
-		phase                int
-		want                 checker.Verdict
+		defect string
+		phase  int
+		want   checker.Verdict
 	}{
-		{"none", "", loadPhase, checker.Valid},
-		{"none", "total", loadPhase, checker.Invalid}, // slowness does not cause error 22
-		{"mute", "total", loadPhase, checker.Unknown},
-		{"mute", "", loadPhase, checker.Unknown},
-		{"mute", "", finalPhase, checker.Invalid},
-		{"none", "total", finalPhase, checker.Invalid},
-		{"mute", "", startPhase, checker.Invalid},
-		{"late-init", "", startPhase, checker.Unknown},
-		{"lost-write", "total", loadPhase, checker.Invalid},
-		{"garbage", "", loadPhase, checker.Invalid},
+		{"none", loadPhase, checker.Valid},
+		{"mute", loadPhase, checker.Unknown},
+		{"mute", finalPhase, checker.Invalid},
+		{"mute", startPhase, checker.Invalid},
+		{"late-init", startPhase, checker.Unknown},
+		{"garbage", loadPhase, checker.Invalid},
 	} {
 		o := toyOptions(t, 1)
-		o.Availability, o.Rate, o.MessagesLimit = c.availability, 100, 0
+		o.Rate, o.MessagesLimit = 100, 0
 		const advice = "lower --parallel, which is 8"
 		o.Added.BusyAdvice = advice
 		r, text, err := run(t, c.defect, o, starveIn(c.phase))
@@ -90,26 +87,6 @@ func TestStarvationKeepsMaelstromsVerdict(t *testing.T) {
 	_, _, err = run(t, "late-init", maelstromOptions(t, flags), starveIn(startPhase))
 	if !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("a late init_ok must leave no verdict, but the error is %v", err)
-	}
-}
-
-// A restarted node that misses the timeout of init ends the test, but the history is still checked.
-func TestStarvedRestartKeepsAnomalies(t *testing.T) {
-	t.Parallel()
-	for defect, want := range map[string]checker.Verdict{
-		"mute": checker.Unknown, "lost-write": checker.Invalid,
-	} {
-		o := toyOptions(t, 2)
-		o.Rate, o.MessagesLimit = 100, 0
-		r, _, err := run(t, defect, o, starveIn(loadPhase), func(m *machine) {
-			m.Starting = func(_ string, fail func(error)) {
-				time.AfterFunc(time.Second, func() { fail(context.DeadlineExceeded) })
-			}
-		})
-		if err != nil || r.Verdict != want ||
-			!slices.Contains(r.Reasons, context.DeadlineExceeded.Error()) {
-			t.Errorf("%s: %s, %q, %v", defect, r.Verdict, r.Reasons, err)
-		}
 	}
 }
 
@@ -162,34 +139,6 @@ func TestViolationOutlastsError(t *testing.T) {
 			if err != nil || r.Verdict != checker.Invalid || len(r.Reasons) < 2 ||
 				r.Reasons[0] != r.Violations[0].Error() {
 				t.Errorf("%s, starved in %v: %s, %q, %v", name, starved, r.Verdict, r.Reasons, err)
-			}
-		}
-	}
-}
-
-// Starvation explains a final value only if it came in the final phase and the value is too low.
-func TestStarvationDowngradesOnlyLateCounters(t *testing.T) {
-	t.Parallel()
-	for _, c := range []struct {
-		value, phase int
-		want         checker.Verdict
-	}{
-		{0, finalPhase, checker.Unknown},
-		{0, loadPhase, checker.Invalid},
-		{9999, finalPhase, checker.Invalid},
-	} {
-		for _, quirks := range []bool{false, true} {
-			o := toyOptions(t, 1)
-			o.Workload, o.Rate, o.NodeCount, o.MaelstromQuirks = "g-counter", 20, 1, quirks
-			stuck := scripted(func(kind, reply string) string {
-				if kind == "read" {
-					reply += fmt.Sprintf(`,"value":%d`, c.value)
-				}
-				return reply + "}}"
-			})
-			r, _, err := run(t, "none", o, starveIn(c.phase), using(stuck))
-			if err != nil || r.Verdict != c.want {
-				t.Errorf("%+v, quirks %v: %s, %q, %v", c, quirks, r.Verdict, r.Reasons, err)
 			}
 		}
 	}

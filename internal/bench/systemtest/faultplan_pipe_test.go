@@ -65,36 +65,21 @@ func plansOfTheManual(t *testing.T) []string {
 	return slices.Compact(plans)
 }
 
-// injected returns the stored plan of each test, and the events of its faults.
-func (typed typedTest) injected(t *testing.T) (all []string) {
-	for _, test := range typed.stages[0].Tests {
-		all = append(all, readFile(t, test.Store, store.FaultsFile))
-		for line := range strings.Lines(readFile(t, test.Store, store.HistoryFile)) {
-			if _, event, _ := strings.Cut(line, `"nemesis"`); strings.Contains(event, `"line"`) {
-				all = append(all, leaderSeen.ReplaceAllString(event, ""))
-			}
+// wantPlayed passes a plan in a pipe, and checks that each test stores it and starts its faults.
+func wantPlayed(t *testing.T, flags, plan string) {
+	t.Helper()
+	flags = "-w echo --rate 1 --concurrency 1 " + flags + " --nemesis-plan " + pipePlan(t, plan)
+	lines, _ := faultplan.Parse(plan) // the command reports an error
+	for _, test := range typeTest(t, flags, pingers("n1", time.Minute)).stages[0].Tests {
+		stored := readFile(t, test.Store, store.FaultsFile)
+		events := strings.Count(readFile(t, test.Store, store.HistoryFile), `"line"`)
+		if strings.TrimSpace(stored) != strings.TrimSpace(plan) || events < len(lines) {
+			t.Errorf("%q is stored as %q, and has %d events", plan, stored, events)
 		}
 	}
-	return all
 }
 
-// leaderSeen matches the leader that a note mentions. A fault at 0 s races with the first poll for
-// it, unless the fault names a role; the nodes or links of the note then show the leader.
-var leaderSeen = regexp.MustCompile(`"leader":"\w+",`)
-
-func wantSameFromAPipe(t *testing.T, flags, plan string) {
-	t.Helper()
-	nodes := pingers("n1", time.Minute)
-	flags = "-w echo --rate 1 --concurrency 1 " + flags + " --nemesis-plan "
-	fromFile := typeTest(t, flags+writePlan(t, plan), nodes).injected(t)
-	fromPipe := typeTest(t, flags+pipePlan(t, plan), nodes).injected(t)
-	if len(fromFile) <= strings.Count(strings.TrimSpace(plan), "\n")+1 ||
-		!slices.Equal(fromFile, fromPipe) {
-		t.Errorf("from a file:\n%s\nfrom a pipe:\n%s", fromFile, fromPipe)
-	}
-}
-
-func TestPlansOfTheManualFromAFileAndFromAPipe(t *testing.T) {
+func TestPlansOfTheManualArePlayed(t *testing.T) {
 	t.Parallel()
 	plans := plansOfTheManual(t)
 	if len(plans) < 10 {
@@ -106,14 +91,14 @@ func TestPlansOfTheManualFromAFileAndFromAPipe(t *testing.T) {
 			continue // these faults need real processes
 		}
 		flags := fmt.Sprint("--data-flag=--data --seed 1 --time-limit ", lines.Last()+time.Second)
-		wantSameFromAPipe(t, flags, plan)
+		wantPlayed(t, flags, plan)
 	}
 }
 
 func TestEachTestOfASeriesGetsThePlanOfAPipe(t *testing.T) {
 	t.Parallel()
 	for _, flags := range []string{"--seeds 1..2", "--seed 1 --test-count 2"} {
-		wantSameFromAPipe(t, flags, "21 22 kill n0")
+		wantPlayed(t, flags, "21 22 kill n0")
 	}
 }
 

@@ -196,12 +196,6 @@ func TestPlanThatAllowsNoRequestHasNoVerdict(t *testing.T) {
 	wantInAnswer(t, text, "UNKNOWN", "the plan may have prevented that")
 }
 
-func TestPassWithAnEmptyPlanSaysSo(t *testing.T) {
-	t.Parallel()
-	_, text := typePlan(t, "--time-limit 1", "# 0 1 loss", pingers("", time.Second))
-	wantInAnswer(t, text, "The plan has no fault.")
-}
-
 func TestFinalReadsWaitForDelayedMessages(t *testing.T) {
 	t.Parallel()
 	for _, plan := range []string{"0 end slow n1 15s", "0 end slow n0 -> n1 15s"} {

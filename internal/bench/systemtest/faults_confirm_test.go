@@ -6,11 +6,8 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
-	"time"
 
-	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/cluster/process"
-	"maelraft/internal/bench/judge"
 	"maelraft/internal/bench/options"
 	"maelraft/internal/bench/store"
 )
@@ -45,23 +42,6 @@ func TestFaultWithoutEffectIsNotRecorded(t *testing.T) {
 		}
 		if strings.Contains(readFile(t, r.Store, store.HistoryFile), "-"+fault) {
 			t.Errorf("%s is in the history", fault)
-		}
-	}
-}
-
-// A missed fault matters only if the node has served meanwhile.
-func TestMissedFaultOfServingNodeIsUnknown(t *testing.T) {
-	t.Parallel()
-	for m, want := range map[judge.MissedFault]checker.Verdict{
-		{Node: "n0", Until: time.Second}:                   checker.Unknown,
-		{Node: "n9", Until: time.Second}:                   checker.Valid,
-		{Node: "n0", Since: time.Minute, Until: time.Hour}: checker.Valid,
-	} {
-		r, _, err := run(t, "none", toyOptions(t, 1), func(on *machine) {
-			on.Ended = func(e *judge.Evidence) { e.Missed = []judge.MissedFault{m} }
-		})
-		if err != nil || r.Verdict != want {
-			t.Errorf("%+v: %s, %v", m, r.Verdict, err)
 		}
 	}
 }

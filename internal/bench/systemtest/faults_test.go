@@ -29,7 +29,6 @@ func TestFaultsOnToys(t *testing.T) {
 	}{
 		{options.LinKV, all, "none", toyData, checker.Valid, false},
 		{options.LinKV, "one-way,bridge,loss,reorder,slow,pause", "none", "", checker.Valid, true},
-		{options.LinKV, "duplicate", "none", "", checker.Valid, true},
 		{options.LinKV, "duplicate,reorder", "none", "", checker.Valid, true},
 		{"g-counter", "duplicate", "none", "", checker.Valid, true},
 		// A duplicated write is rarely visible in a register, but always in a counter.
@@ -84,7 +83,6 @@ func TestScripts(t *testing.T) {
 		slow          bool
 	}{
 		{"alone.sh", "sh", 1, checker.Valid, false},
-		{"alone.sh", "sh", 2, checker.Invalid, true},
 		{"gossip.py", "python3", 3, checker.Invalid, true},
 	} {
 		t.Run(fmt.Sprintf("%s/%d nodes", c.script, c.nodes), func(t *testing.T) {

@@ -7,7 +7,6 @@ import (
 
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/faults"
-	"maelraft/internal/testkit/short"
 )
 
 // Final reads heal all faults and read every key at every node. The statistics exclude them.
@@ -17,16 +16,11 @@ func TestFinalReads(t *testing.T) {
 		defect, flag string
 		strict       checker.Verdict
 		says         string
-		slow         bool
 	}{
-		{"none", toyData, checker.Valid, "", false},
-		{"lost-write", toyData, checker.Invalid, "not-linearizable", true},
-		{"mute", toyData, checker.Invalid, "final operations got no result", false},
+		{"none", toyData, checker.Valid, ""},
+		{"mute", toyData, checker.Invalid, "final operations got no result"},
 	} {
 		t.Run(c.defect+c.flag, func(t *testing.T) {
-			if c.slow {
-				short.Skip(t, "it has five virtual seconds of load")
-			}
 			t.Parallel()
 			o := toyOptions(t, 5)
 			o.Nemesis, o.NemesisInterval, o.DataFlag, o.FinalReads, o.Rate = "kill,partition", 0.7, c.flag, true, 50

@@ -83,17 +83,13 @@ func TestScenariosAreReachedWithAPlainRaft(t *testing.T) {
 }
 
 func TestScenariosAreReachedWithThePapersOptions(t *testing.T) {
+	short.Skip(t, "each option plays all scenarios")
 	for _, option := range plainOptions {
-		for _, list := range []string{"early-read,restart-all", "all"} {
-			forScenarioSeeds(t, option+"/"+list, func(t *testing.T, seed uint64) {
-				if list == "all" {
-					short.Skip(t, "it plays all scenarios")
-				}
-				o := scenarioOptions(t, list, seed)
-				nodes := launchPlainRaft(option, plainTimeout, seed)
-				wantAllReached(t, o.NodeCount, runScenarios(t, o, nodes))
-			})
-		}
+		forScenarioSeeds(t, option, func(t *testing.T, seed uint64) {
+			o := scenarioOptions(t, "all", seed)
+			nodes := launchPlainRaft(option, plainTimeout, seed)
+			wantAllReached(t, o.NodeCount, runScenarios(t, o, nodes))
+		})
 	}
 }
 

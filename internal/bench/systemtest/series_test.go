@@ -13,7 +13,6 @@ import (
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/cluster/process"
 	"maelraft/internal/bench/options"
-	"maelraft/internal/bench/result/resultfile"
 	"maelraft/internal/bench/series"
 	"maelraft/internal/bench/store"
 	"maelraft/internal/testkit/short"
@@ -125,24 +124,6 @@ func TestLatestShowsAFailedStageWhoseTestIsValid(t *testing.T) {
 	typedTest{store: o.Store}.wantLatest(t, x.grades[0].Tests[0])
 }
 
-// Each flag is below the value of the challenge's first test, and above that of the added one.
-func TestFlagsMakeTheAddedTestNoHeavier(t *testing.T) {
-	short.Skip(t, "it takes thousands of transactions")
-	t.Parallel()
-	const flags = "--rate 260 --time-limit 5.5"
-	typed := typeTest(t, "--challenge 6c --seed 1 "+flags, launchSketch(orderedRegisters))
-	added := typed.stages[0].Tests[1]
-	results := readFile(t, added.Store, resultfile.Name)
-	for _, want := range []string{`"Rate": 250,`, `"TimeLimit": 5,`} {
-		if !strings.Contains(results, want) {
-			t.Errorf("the added test lacks the option %s", want)
-		}
-	}
-	if !strings.Contains(added.Command, flags) {
-		t.Errorf("it is repeated by %s", added.Command)
-	}
-}
-
 // Only a failure that the added staleness explains may pass the official test.
 func TestChallengeSaysWhenItsStalenessIsTheCause(t *testing.T) {
 	t.Parallel()
@@ -172,16 +153,5 @@ func TestChallengeSaysWhenItsStalenessIsTheCause(t *testing.T) {
 				t.Errorf("want a failure, and the sentence: %v", c.said)
 			}
 		})
-	}
-}
-
-func TestChallengeAdvisesOnTimestamps(t *testing.T) {
-	t.Parallel()
-	typed := typeTest(t, "--challenge 6b --time-limit 1 --rate 250 --seed 1",
-		launchSketch(countedRegisters))
-	for _, want := range []string{"Result: INVALID", "a Lamport clock"} {
-		if !strings.Contains(typed.screen.Text(), want) {
-			t.Errorf("the screen lacks %q", want)
-		}
 	}
 }

@@ -108,11 +108,16 @@ func TestStoreErrorsAreReported(t *testing.T) {
 	}
 }
 
-// An unresponsive node is not a violation if the machine had no idle CPU time.
+// An unresponsive node is a violation, unless the machine had no idle CPU time.
 func TestBusyMachine(t *testing.T) {
 	t.Parallel()
 	o := toyOptions(t, 6.5)
 	o.Rate = 50
+	r, _ := mustRun(t, "hang", o)
+	if r.Strict != checker.Invalid || r.Official != checker.Valid ||
+		!strings.Contains(r.Reasons[0], "answered nothing") {
+		t.Errorf("on an idle machine: %v %v %v", r.Strict, r.Official, r.Reasons)
+	}
 	saturated := func(m *machine) { m.Saturated = true }
 	r, said, err := run(t, "hang", o, saturated)
 	if err != nil || r.Verdict != checker.Unknown || r.ViolationCount > 0 ||
