@@ -138,12 +138,7 @@ func TestEvidenceHasTheReadThatLacksAnUpdate(t *testing.T) {
 			options: oneClient.With(Flags{
 				Workload: "txn-rw-register", ConsistencyModels: "read-uncommitted",
 			}),
-			node: func(n *sketch) {
-				n.on["txn"] = func(m letter) {
-					l := lists{}
-					n.ok(m, fields{"txn": l.execute(m.body.Get("txn").Array(), l, true)})
-				}
-			},
+			node:       statelessTxns(true),
 			mendedNode: keptInLinKV,
 			evidence: `no node has it(?s:.*)\n1\d.\d+ s .* txn.*\n` +
 				`.*txn_ok: txn \[\["r",\d+,null\]`,
@@ -154,13 +149,7 @@ func TestEvidenceHasTheReadThatLacksAnUpdate(t *testing.T) {
 // If only one transcript fits the screen, that is the last.
 func TestStaleTransactionHasTheLastTranscript(t *testing.T) {
 	t.Parallel()
-	forgetful := func(n *sketch) {
-		n.on["txn"] = func(m letter) {
-			l := lists{}
-			n.ok(m, fields{"txn": l.execute(m.body.Get("txn").Array(), l, false)})
-		}
-	}
-	r, _ := mistake{node: forgetful, options: oneClient}.run(t, "txn-list-append")
+	r, _ := mistake{node: statelessTxns(false), options: oneClient}.run(t, "txn-list-append")
 	request := regexp.MustCompile(`(?m)^ *(\d+\.\d+) s .* txn: `)
 	var stale int
 	for _, f := range r.Findings {

@@ -10,7 +10,6 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"maelraft/internal/base/printable"
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/options"
 	bench "maelraft/internal/bench/run"
@@ -98,16 +97,10 @@ func (m mistake) runOnScreen(t *testing.T, workload string) (Result, string) {
 	o := m.testOptions(t, workload)
 	o.Store = options.Default().Store
 	if o.NemesisPlan != "" {
-		if err := os.WriteFile("plan.txt", []byte(readFile(t, "", o.NemesisPlan)), 0o644); err != nil {
-			t.Fatal(err)
-		}
-		o.NemesisPlan = "plan.txt"
+		o.NemesisPlan = writeFile(t, "", "plan.txt", readFile(t, "", o.NemesisPlan))
 		o = o.ReadPlan()
 	}
-	out := &struct {
-		strings.Builder
-		printable.Screen
-	}{Columns: testterminal.Columns, Rows: testterminal.Rows}
+	out := newScreen()
 	var r Result
 	synctest.Test(t, func(t *testing.T) {
 		if err := o.Validate(); err != nil {

@@ -194,6 +194,16 @@ func (l lists) execute(micro []gjson.Result, seen lists, registers bool) (done [
 	return done
 }
 
+// statelessTxns returns a node that runs each transaction on an empty state.
+func statelessTxns(registers bool) func(*sketch) {
+	return func(n *sketch) {
+		n.on["txn"] = func(m letter) {
+			l := lists{}
+			n.ok(m, fields{"txn": l.execute(m.body.Get("txn").Array(), l, registers)})
+		}
+	}
+}
+
 // replicated returns a node that runs transactions on its own copy, and then calls share.
 func replicated(registers bool, share func(n *sketch, txn []gjson.Result)) func(*sketch) {
 	return func(n *sketch) {

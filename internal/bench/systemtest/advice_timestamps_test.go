@@ -164,7 +164,7 @@ func TestNoAdviceOnTimestamps(t *testing.T) {
 		{
 			name: "forgets in a restart", node: sharedState,
 			options: o.With(Flags{
-				NemesisPlan: writeTemp(t, "plan.txt", "3.9s 4s kill n1\n"), TimeLimit: 4,
+				NemesisPlan: writePlan(t, "3.9s 4s kill n1\n"), TimeLimit: 4,
 				Rate: 20, KeyCount: 3, MaxWritesPerKey: 16,
 			}),
 		},

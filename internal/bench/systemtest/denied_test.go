@@ -1,8 +1,6 @@
 package systemtest
 
 import (
-	"os"
-	"path/filepath"
 	"testing"
 	"time"
 
@@ -10,15 +8,9 @@ import (
 	"maelraft/internal/bench/options"
 )
 
-// refusing is a node that refuses all requests of lin-kv.
-func refusing(n *sketch) {
-	for _, kind := range []string{"read", "write", "cas"} {
-		n.on[kind] = func(m letter) { n.fail(m, 11) }
-	}
-}
-
 func TestFaultsExcuseOnlyThatNothingSucceeded(t *testing.T) {
 	t.Parallel()
+	refusing := refusingFor(time.Hour, 11)
 	inventing := func(n *sketch) {
 		refusing(n)
 		n.on["read"] = func(m letter) { n.ok(m, fields{"value": 7}) }
@@ -43,11 +35,7 @@ func TestFaultsExcuseOnlyThatNothingSucceeded(t *testing.T) {
 			t.Parallel()
 			flags := "--node-count 2 --rate 30 --time-limit 2 --seed 1 " + c.flags
 			if c.plan != "" {
-				file := filepath.Join(t.TempDir(), "plan.txt")
-				if err := os.WriteFile(file, []byte(c.plan), 0o644); err != nil {
-					t.Fatal(err)
-				}
-				flags += " --nemesis-plan " + file
+				flags += " --nemesis-plan " + writePlan(t, c.plan)
 			}
 			typed := typeTest(t, flags, launchSketch(c.node))
 			if got := typed.stages.Verdict(); got != c.want {

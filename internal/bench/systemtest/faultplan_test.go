@@ -28,15 +28,6 @@ const examplePlan = `# from  until  fault      what
 0s      end    loss       5%
 `
 
-// writePlan returns the path of a new file with a plan.
-func writePlan(t *testing.T, plan string) string {
-	path := filepath.Join(t.TempDir(), "plan.txt")
-	if err := os.WriteFile(path, []byte(plan), 0o644); err != nil {
-		t.Fatal(err)
-	}
-	return path
-}
-
 // echoFlags are those of a light test on five nodes. Later flags override them.
 const echoFlags = "-w echo --rate 5 --seed 7 "
 
@@ -56,7 +47,7 @@ func planOptions(t *testing.T, seconds float64, plan string) Request {
 // pingers echo, and ping their peers. The one with the given name claims to lead.
 func pingers(leader string, period time.Duration) process.Launcher {
 	return launchSketch(func(n *sketch) {
-		n.on["echo"] = func(m letter) { n.ok(m, fields{"echo": m.body.Get("echo").Value()}) }
+		echoAtOnce(n)
 		n.on["ping"] = func(letter) {}
 		n.on["status"] = func(m letter) {
 			role := map[bool]string{true: "leader", false: "follower"}[n.id == leader]

@@ -20,7 +20,7 @@ import (
 // is not "", they also answer status, in which that node leads.
 func heartbeaters(kind, claimant string) process.Launcher {
 	return launchSketch(func(n *sketch) {
-		n.on["echo"] = func(m letter) { n.ok(m, fields{"echo": m.body.Get("echo").Value()}) }
+		echoAtOnce(n)
 		n.on[kind] = func(letter) {}
 		n.on["status"] = func(m letter) {
 			if claimant != "" {

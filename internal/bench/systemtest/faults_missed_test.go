@@ -19,7 +19,7 @@ import (
 func electing(after time.Duration) process.Launcher {
 	return launchSketch(func(n *sketch) {
 		born := time.Now()
-		n.on["echo"] = func(m letter) { n.ok(m, fields{"echo": m.body.Get("echo").Value()}) }
+		echoAtOnce(n)
 		n.on["status"] = func(m letter) {
 			leads := n.id == "n1" && time.Since(born) >= after
 			role := map[bool]string{true: "leader", false: "follower"}[leads]

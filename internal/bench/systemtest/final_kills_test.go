@@ -80,7 +80,7 @@ func TestKillIsFollowedByFinalReads(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
-			o := Flags{NemesisPlan: planOf(t, c.plan), Rate: 100, Concurrency: "30"}
+			o := Flags{NemesisPlan: writePlan(t, c.plan), Rate: 100, Concurrency: "30"}
 			m := mistake{node: restartable(c.restarted), options: o.With(c.options)}
 			r, _ := m.run(t, options.LinKV)
 			if r.Verdict != c.want || (r.Finals == nil) != (c.serving < 0) {
@@ -181,7 +181,7 @@ func TestKillOfAllFollowsRandomKills(t *testing.T) {
 		if _, typed := test(o.With(Flags{NemesisInterval: 2})); strings.Contains(typed, line) {
 			t.Errorf("seed %d with an interval:\n%s", o.Seed, typed)
 		}
-		o.Nemesis, o.NemesisPlan = "", planOf(t, plan)
+		o.Nemesis, o.NemesisPlan = "", writePlan(t, plan)
 		if again, _ := test(o); again.Verdict != checker.Invalid {
 			t.Errorf("the plan of seed %d is %s:\n%s", o.Seed, again.Verdict, plan)
 		}
@@ -193,7 +193,7 @@ func TestKillOfAllFollowsRandomKills(t *testing.T) {
 
 func TestKillAfterTheLoadCountsAsAFault(t *testing.T) {
 	t.Parallel()
-	o := Flags{NemesisPlan: planOf(t, "end end kill all")}
+	o := Flags{NemesisPlan: writePlan(t, "end end kill all")}
 	r, text := mistake{node: restartable(func(*sketch) {}), options: o}.run(t, options.LinKV)
 	if r.Verdict != checker.Valid || r.Faults.Effective["kill"] != 1 {
 		t.Error(text)
@@ -251,7 +251,7 @@ func TestRestartedNodeMustAnswerInWorkloadsWithoutState(t *testing.T) {
 				}
 				n.disk["has run"] = true
 			}
-			o := Flags{NemesisPlan: planOf(t, "1s end kill all"), NodeCount: 1}
+			o := Flags{NemesisPlan: writePlan(t, "1s end kill all"), NodeCount: 1}
 			if r, _ := (mistake{node: node, options: o}).run(t, workload); r.Verdict != want {
 				t.Errorf("%s, refuses %v: %s, %q", workload, refuses, r.Verdict, r.Reasons)
 			}
@@ -265,7 +265,7 @@ func TestPassNamesTheNodesThatServedNoFinalRead(t *testing.T) {
 	for plan, want := range map[string]string{
 		"1s 1.1s kill n1": "the data of n1, which refused", "1s end kill n1": "a restart of n1",
 	} {
-		o := Flags{NemesisPlan: planOf(t, plan)}
+		o := Flags{NemesisPlan: writePlan(t, plan)}
 		m := mistake{node: restartable(refusingFor(time.Hour, 11)), options: o}
 		r, text := m.run(t, options.LinKV)
 		_, checked := mustCheck(t, bench.CheckOptions{}, r.Store)

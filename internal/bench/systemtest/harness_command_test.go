@@ -3,7 +3,6 @@ package systemtest
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"io"
 	"strings"
 	"testing"
@@ -18,6 +17,14 @@ import (
 	"maelraft/internal/bench/series"
 	"maelraft/internal/testkit/testterminal"
 )
+
+// screen records output, and counts as a terminal.
+type screen struct {
+	strings.Builder
+	printable.Screen
+}
+
+func newScreen() *screen { return &screen{Columns: testterminal.Columns, Rows: testterminal.Rows} }
 
 // typedTest is what a command line has left behind.
 type typedTest struct {
@@ -75,10 +82,7 @@ func typeTestTo(t *testing.T, out io.Writer, flags string, nodes process.Launche
 // typeTest is typeTestTo on a terminal.
 func typeTest(t *testing.T, flags string, nodes process.Launcher) typedTest {
 	t.Helper()
-	out := &struct {
-		strings.Builder
-		printable.Screen
-	}{Columns: testterminal.Columns, Rows: testterminal.Rows}
+	out := newScreen()
 	typed := typeTestTo(t, out, flags, nodes)
 	typed.screen = emulate(t, out.String())
 	t.Log(typed.screen.Screen())
@@ -91,9 +95,7 @@ func mustType(t *testing.T, flags string, nodes process.Launcher) (r Result, tex
 	var out strings.Builder
 	dir := typeTestTo(t, &out, flags, nodes).stages[0].Tests[0].Store
 	t.Log(out.String())
-	if err := json.Unmarshal([]byte(readFile(t, dir, resultfile.Name)), &r); err != nil {
-		t.Fatal(err)
-	}
+	decode(t, readFile(t, dir, resultfile.Name), &r)
 	r.Store = dir
 	return r, out.String()
 }

@@ -27,6 +27,18 @@ func writeFile(t *testing.T, dir, name, text string) string {
 	return path
 }
 
+// writeTemp writes a file into a new directory, and returns its path.
+func writeTemp(t *testing.T, name, text string) string {
+	t.Helper()
+	return writeFile(t, t.TempDir(), name, text)
+}
+
+// writePlan returns the path of a new file with a plan of faults.
+func writePlan(t *testing.T, plan string) string {
+	t.Helper()
+	return writeTemp(t, "plan.txt", plan)
+}
+
 func decode(t *testing.T, text string, into any) {
 	t.Helper()
 	if err := json.Unmarshal([]byte(text), into); err != nil {

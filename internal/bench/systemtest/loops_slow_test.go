@@ -189,11 +189,10 @@ func passingToken(n *sketch) {
 // them miss timeouts, but they have no loop.
 func TestCorrectNodesHaveNoForwardingLoop(t *testing.T) {
 	t.Parallel()
-	neighbors := func(s *setNode) []string { return s.neighbors }
 	next := func(s *setNode) []string { return []string{s.successor()} }
 	two, complete := Flags{NodeCount: 2}, Flags{NodeCount: 6, Topology: "total", Rate: 20}
 	for _, m := range []mistake{
-		{name: "periodic", node: periodic(time.Second, neighbors)},
+		{name: "periodic", node: periodic(time.Second, viaTopology)},
 		{name: "periodic on a ring", node: periodic(400*time.Millisecond, next)},
 		{name: "periodic in a pair", options: two, node: alternating},
 		{name: "retransmission", node: retransmitting},

@@ -23,7 +23,7 @@ func killedOnce(t *testing.T, workload string, forgets amnesia) mistake {
 		name: workload, node: (&lossyDisk{forgets: forgets}).serving(workload),
 		options: Flags{
 			NodeCount: 5, Concurrency: "30", Rate: 30, DataFlag: "--data-dir",
-			NemesisPlan: planOf(t, "1s 1.1s kill n0\n"),
+			NemesisPlan: writePlan(t, "1s 1.1s kill n0\n"),
 		},
 	}
 }

@@ -2,8 +2,6 @@ package systemtest
 
 import (
 	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -28,16 +26,7 @@ func killPlan(t *testing.T, seed uint64) (path string) {
 		plan += fmt.Sprintf("%dms %dms kill %s\n", at, until, []string{"n0", "all"}[draws.IntN(2)])
 		at = until
 	}
-	return planOf(t, plan)
-}
-
-// planOf returns the path of a file with a plan.
-func planOf(t *testing.T, plan string) (path string) {
-	path = filepath.Join(t.TempDir(), "plan.txt")
-	if err := os.WriteFile(path, []byte(plan), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	return path
+	return writePlan(t, plan)
 }
 
 // hasRandomKills reports whether the test of a seed has --nemesis kill instead of a plan.

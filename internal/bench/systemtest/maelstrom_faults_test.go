@@ -60,10 +60,6 @@ func nemesisOps(t *testing.T, r Result) (ops []nemesisOp) {
 	return ops
 }
 
-func echoNode(n *sketch) {
-	n.on["echo"] = func(m letter) { n.ok(m, fields{"echo": m.body.Get("echo").Value()}) }
-}
-
 // killedAndPaused runs a long test of both faults, and returns the operations of its nemesis.
 func killedAndPaused(t *testing.T, nodes int, start func(*sketch)) (Result, []nemesisOp) {
 	t.Helper()
@@ -92,7 +88,7 @@ func TestMaelstromTargets(t *testing.T) {
 		4: {"nil": {1, 2, 3, 4}, ":minority-third": {1}, ":minority": {2}, ":majority": {3}},
 		5: {":one": {1}, ":minority-third": {1}, ":minority": {2}, ":majority": {3}, ":all": {5}},
 	} {
-		_, ops := killedAndPaused(t, nodes, echoNode)
+		_, ops := killedAndPaused(t, nodes, echoAtOnce)
 		sizes := map[string][]int{}
 		for _, op := range ops {
 			sizes[op.spec] = append(sizes[op.spec], len(op.statusByNode))
@@ -109,7 +105,7 @@ func TestMaelstromTargets(t *testing.T) {
 // Kills and pauses share one schedule, which starts at once. Each alternates with its end.
 func TestMaelstromSchedule(t *testing.T) {
 	t.Parallel()
-	_, ops := killedAndPaused(t, 3, echoNode)
+	_, ops := killedAndPaused(t, 3, echoAtOnce)
 	if ops[0].from != 0 || len(ops) < 270 || len(ops) > 330 {
 		t.Errorf("%d steps, the first at %v", len(ops), ops[0].from)
 	}
@@ -194,7 +190,7 @@ func TestMaelstromEndOfFaults(t *testing.T) {
 		"echo": "", "g-counter": "stop-partition resume resume start start",
 	} {
 		r, text := mustRun(t, "", maelstromOptions(t, flags+workload), using(launchSketch(
-			func(n *sketch) { echoNode(n); summing(0)(n) })))
+			func(n *sketch) { echoAtOnce(n); summing(0)(n) })))
 		var got []string
 		for _, m := range step.FindAllStringSubmatch(readFile(t, r.Store, "history.txt"), -1)[3:] {
 			got = append(got, m[1])
@@ -294,7 +290,7 @@ func TestCheckReadsMaelstromsKillsAndPauses(t *testing.T) {
 	o := maelstromOptions(t, "-w echo --node-count 5 --concurrency 10 --time-limit 30 "+
 		"--nemesis kill,pause --nemesis-interval 1 --seed 7")
 	var e *judge.Evidence
-	r, _ := mustRun(t, "", o, using(launchSketch(echoNode)), keeping(&e))
+	r, _ := mustRun(t, "", o, using(launchSketch(echoAtOnce)), keeping(&e))
 	for _, file := range []string{"history.jsonl", "history.edn"} {
 		h, _, err := check.Read(filepath.Join(r.Store, file))
 		if err != nil || !slices.Equal(h.Nodes, e.History.Nodes) {

@@ -8,7 +8,6 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"maelraft/internal/base/printable"
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/cluster/process"
 	"maelraft/internal/bench/history"
@@ -48,10 +47,7 @@ func TestMaelstromVerdict(t *testing.T) {
 // runOnTerminal returns what a terminal of 80x24 and jepsen.log get of a test.
 func runOnTerminal(t *testing.T, o Request, nodes process.Launcher) (text, log string) {
 	synctest.Test(t, func(t *testing.T) {
-		terminal := &struct {
-			strings.Builder
-			printable.Screen
-		}{Columns: 80, Rows: 24}
+		terminal := newScreen()
 		r, _ := series.Test(onMachine(t.Context(), nodes), o, terminal) // the output has the error
 		text, log = terminal.String(), readFile(t, r.Store, "jepsen.log")
 	})

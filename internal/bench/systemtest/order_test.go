@@ -1,7 +1,6 @@
 package systemtest
 
 import (
-	"encoding/json"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -94,10 +93,7 @@ func TestWorstFindingComesFirst(t *testing.T) {
 				Reasons  []string
 				Causes   result.Causes
 			}
-			if err := json.Unmarshal([]byte(readFile(t, r.Store, resultfile.Name)),
-				&stored); err != nil {
-				t.Fatal(err)
-			}
+			decode(t, readFile(t, r.Store, resultfile.Name), &stored)
 			if got := gradeOf(t, r).Findings[0].Name; r.Findings[0].Anomaly != nil &&
 				got != c.first {
 				t.Errorf("--json starts with %s", got)

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"maelraft/internal/base/printable"
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/faults"
 	"maelraft/internal/bench/options"
@@ -58,10 +57,7 @@ func TestShortScreenKeepsTheWrongOperation(t *testing.T) {
 		n.on["write"] = func(m letter) { n.ok(m, fields{}) }
 		n.on["read"] = func(m letter) { n.fail(m, 20) }
 		n.on["cas"] = func(m letter) { n.fail(m, 11) }
-		n.on["txn"] = func(m letter) {
-			l := lists{}
-			n.ok(m, fields{"txn": l.execute(m.body.Get("txn").Array(), l, false)})
-		}
+		statelessTxns(false)(n)
 	}
 	for workload, operation := range map[string]*regexp.Regexp{
 		options.LinKV:     regexp.MustCompile(`\d s to .* process .*`),
@@ -80,10 +76,7 @@ func TestShortScreenKeepsTheWrongOperation(t *testing.T) {
 			wrong = listed[0]
 		}
 		for rows := range 24 {
-			out := &struct {
-				strings.Builder
-				printable.Screen
-			}{Columns: 80, Rows: rows + 1}
+			out := &screen{Columns: 80, Rows: rows + 1}
 			terminal.NewPrinter(out, false).Answer(r.Answer())
 			if text := out.String(); operation.MatchString(text) && !strings.Contains(text, wrong) {
 				t.Errorf("%d rows lack %q:\n%s", rows+1, wrong, text)

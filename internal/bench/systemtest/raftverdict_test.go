@@ -1,8 +1,6 @@
 package systemtest
 
 import (
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -47,10 +45,7 @@ func TestCorrectRaftsBreakNoRuleUnderFaults(t *testing.T) {
 
 func TestRestartWithoutADirectoryGivesOnlyWarnings(t *testing.T) {
 	o := toyOptions(t, 3)
-	o.Rate, o.NemesisPlan = 20, filepath.Join(t.TempDir(), "plan.txt")
-	if err := os.WriteFile(o.NemesisPlan, []byte("1s 1.5s kill all"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	o.Rate, o.NemesisPlan = 20, writePlan(t, "1s 1.5s kill all")
 	r, text := mustRun(t, "", o, using(launchPlainRaft("", plainTimeout, 1)))
 	if slices.ContainsFunc(r.Causes, isAboutRaft) ||
 		!strings.Contains(text, "only a warning, because a node may have restarted") {

@@ -86,11 +86,6 @@ func onPythonRaft(t *testing.T, args ...string) []string {
 	return slices.Concat(args, []string{"--bin", python.Require(t), "--", "-S", raftFile})
 }
 
-func writeTemp(t *testing.T, name, text string) string {
-	t.Helper()
-	return writeFile(t, t.TempDir(), name, text)
-}
-
 func TestSearchStoresARepeatableFinding(t *testing.T) {
 	short.Skip(t, "a search takes seconds")
 	t.Parallel()
@@ -140,9 +135,7 @@ func TestReplayShowsABugAndItsFix(t *testing.T) {
 	fixed.expect(t, 2, "and refuses.", "1 of the 6 actions could not be played",
 		"common after a fix", "Inconclusive: the schedule could not be played as written")
 	var stored struct{ Verdict string }
-	if err := json.Unmarshal([]byte(readFile(t, fixed.Store, "results.json")), &stored); err != nil {
-		t.Fatal(err)
-	}
+	decode(t, readFile(t, fixed.Store, "results.json"), &stored)
 	if fixed.Verdict != "unknown" || stored.Verdict != "unknown" || fixed.Skipped != 1 {
 		t.Errorf("printed %s with %d skipped, and stored %s",
 			fixed.Verdict, fixed.Skipped, stored.Verdict)
