@@ -14,7 +14,7 @@ import (
 
 func TestOutputTellsFaultsAndEndsWithTheAnswer(t *testing.T) {
 	t.Parallel()
-	o := toyOptions(t, 2)
+	o := toyOptions(t, 2).With(Flags{Rate: 100})
 	o.Nemesis, o.NemesisInterval, o.WatchLeader = faults.LeaderCut, 0.7, options.WatchOn
 	o.Added.Program = shell.ProgramOf("bin/maelraft")
 	r, text, err := run(t, "none", o)

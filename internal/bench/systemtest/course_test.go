@@ -13,6 +13,7 @@ import (
 	"maelraft/internal/bench/raft/course"
 	"maelraft/internal/bench/series"
 	"maelraft/internal/bench/series/exit"
+	"maelraft/internal/testkit/short"
 )
 
 // secondTestOf returns the test of a stage that follows its scenarios.
@@ -28,6 +29,7 @@ func secondTestOf(t *testing.T, stage string) Request {
 
 // Nodes that never answer fail the test without faults, and nothing in the test under faults.
 func TestFaultsDemandNoService(t *testing.T) {
+	short.Skip(t, "it plays the scenarios of two stages")
 	silent := launchSketch(func(*sketch) {})
 	for name, wantReasons := range map[string]bool{"raft-replication": true, "raft-safety": false} {
 		o := secondTestOf(t, name)

@@ -27,7 +27,7 @@ func TestCrashDoesNotHideAnAnomaly(t *testing.T) {
 		{"lost-write", true, checker.Unknown, "reject the test so far: not-linearizable"},
 		{"none", false, checker.Unknown, "NO VERDICT"},
 	} {
-		o := toyOptions(t, 2)
+		o := toyOptions(t, 2).With(Flags{Rate: 150})
 		o.MaelstromQuirks = c.quirks
 		r, text, err := run(t, c.defect, o, crash)
 		hasVerdict := err == nil

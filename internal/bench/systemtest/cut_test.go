@@ -32,7 +32,7 @@ func cutsOf(t *testing.T, o Request) (r Result, cuts []string, finalRead time.Du
 func TestChallengeEndsWithACut(t *testing.T) {
 	t.Parallel()
 	o := testWithPartitions(t, "3c", toyOptions(t, 0))
-	o.NemesisInterval = 4
+	o.NemesisInterval, o.Rate = 4, 2
 	r, cuts, finalRead := cutsOf(t, o)
 	last := len(cuts) - 2
 	if !slices.Equal(cuts[last:], []string{"17s start-partition", "23s stop-partition"}) {

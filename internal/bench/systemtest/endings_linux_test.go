@@ -23,6 +23,7 @@ import (
 	"maelraft/internal/bench/result/resultfile"
 	"maelraft/internal/bench/series/exit"
 	"maelraft/internal/bench/store"
+	"maelraft/internal/testkit/short"
 )
 
 // stubbornNode is an echo node that only SIGKILL ends. It logs each request before its reply.
@@ -166,6 +167,9 @@ func TestStartsAndEndings(t *testing.T) {
 		var jobs sync.WaitGroup // they mostly wait, so they run at once
 		for start, script := range starts {
 			test := func(t *testing.T) {
+				if script != directStart {
+					short.Skip(t, "each row starts the bench and several shells")
+				}
 				limit := "600"
 				if end == nil {
 					limit = "0.1"
@@ -186,6 +190,7 @@ func TestStartsAndEndings(t *testing.T) {
 }
 
 func TestNohupKeepsTestRunning(t *testing.T) {
+	short.Skip(t, "it starts the bench and several shells")
 	t.Parallel()
 	j := startJob(t, []string{"nohup"}, directStart, "--time-limit", "600", "--seed", "1")
 	j.await(t, "handled 1")
@@ -198,6 +203,7 @@ func TestNohupKeepsTestRunning(t *testing.T) {
 
 // The user learns that store/latest is not the newest run even if the test's output is hidden.
 func TestStoreErrorsAreNeverHidden(t *testing.T) {
+	short.Skip(t, "it starts the bench and several shells")
 	t.Parallel()
 	for _, flags := range []string{"--quiet --seed=1", "--seeds=1..1"} {
 		blockLatest := []string{"sh", "-c", `mkdir "$3/latest"; exec "$0" "$@"`}

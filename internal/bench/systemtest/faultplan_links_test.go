@@ -13,6 +13,7 @@ import (
 	"maelraft/internal/bench/cluster/protocol"
 	"maelraft/internal/bench/result"
 	"maelraft/internal/bench/store"
+	"maelraft/internal/testkit/short"
 )
 
 // linkLine is a line of a plan with a total loss or a delay on some links.
@@ -68,7 +69,7 @@ func (l linkLine) affects(m ping) bool {
 
 func TestLinkFaultsHitOnlyTheirLinks(t *testing.T) {
 	t.Parallel()
-	for seed := range uint64(12) {
+	for seed := range max(short.Runs[uint64](12), 3) {
 		draws := rand.New(rand.NewPCG(seed, 0))
 		lines, plan := make([]linkLine, 4), ""
 		for i := range lines {

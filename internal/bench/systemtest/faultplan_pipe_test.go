@@ -16,6 +16,7 @@ import (
 
 	"maelraft/internal/bench/faults/faultplan"
 	"maelraft/internal/bench/store"
+	"maelraft/internal/testkit/short"
 )
 
 // pipePlan returns the path of a pipe with a short plan, as <(...) does in a shell.
@@ -80,6 +81,7 @@ func wantPlayed(t *testing.T, flags, plan string) {
 }
 
 func TestPlansOfTheManualArePlayed(t *testing.T) {
+	short.Skip(t, "each plan runs a test")
 	t.Parallel()
 	plans := plansOfTheManual(t)
 	if len(plans) < 10 {

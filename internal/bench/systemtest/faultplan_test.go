@@ -173,7 +173,7 @@ func TestSevereFaultsExcuseSilence(t *testing.T) {
 	for _, fault := range []string{
 		"loss 99%", "slow n1 3s", "loss n1 99%", "slow n1 | others 3s",
 	} {
-		const flags = "-w lin-kv --node-count 3 --rate 50 --time-limit 12"
+		const flags = "-w lin-kv --node-count 3 --rate 20 --time-limit 12"
 		if r, text := typePlan(t, flags, "2 end "+fault, launchToy("")); r.Verdict != checker.Valid {
 			t.Errorf("%s:\n%s", fault, text)
 		}

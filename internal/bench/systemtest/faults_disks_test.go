@@ -52,11 +52,11 @@ func runJournal(habit, dir string) int {
 	}
 	journal, _ := os.OpenFile(path, flags, 0o644)
 	if habit == "is huge" {
+		ballast, _ := os.OpenFile(path+".big", os.O_CREATE|os.O_WRONLY, 0o644)
 		for at := int64(0); at <= disk.MaxBytes; at += 64 << 10 {
-			ballast, _ := os.OpenFile(path+".big", os.O_CREATE|os.O_WRONLY, 0o644)
 			_, _ = ballast.WriteAt([]byte{1}, at)
-			_ = ballast.Close()
 		}
+		_ = ballast.Close()
 	}
 	values := map[string]string{}
 	for line := range strings.Lines(string(stored)) {
@@ -110,6 +110,7 @@ func journalOptions(t *testing.T, habit, plan string) Request {
 }
 
 func TestFaultsOfDisks(t *testing.T) {
+	short.Skip(t, "each row runs a process for seconds")
 	t.Parallel()
 	const cut, wipe = "1s end power-cut all", "1s end wipe all"
 	for name, c := range map[string]struct {
@@ -179,9 +180,6 @@ func TestFaultsOfDisks(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if name != "no sync" {
-				short.Skip(t, "each row runs a process for seconds")
-			}
 			if err := disk.CanWatch(); err != nil && c.plan != wipe {
 				t.Skip(err)
 			}

@@ -120,7 +120,7 @@ func TestDrawnFaultSaysWhenItGuesses(t *testing.T) {
 func TestPlanFollowsTheElectionsOfARaft(t *testing.T) {
 	t.Parallel()
 	o := planOptions(t, 8, "1 3.5 partition leader\n2.5 3.5 kill leader\n5 end partition leader")
-	o.Workload, o.WatchLeader, o.DataFlag, o.Rate = options.LinKV, "off", toyData, 50
+	o.Workload, o.WatchLeader, o.DataFlag, o.Rate = options.LinKV, "off", toyData, 20
 	o.Latency, o.Concurrency = 2, "4n"
 	r, starts := phasesOf(t, o, launchPlainRaft("", 150*time.Millisecond, 1))
 	leaders, terms := make([]string, len(starts)), make([]int64, len(starts))

@@ -75,20 +75,17 @@ func TestFaultsOnToys(t *testing.T) {
 
 // TestScripts tests nodes that are not in Go.
 func TestScripts(t *testing.T) {
+	short.Skip(t, "each row runs for two seconds of real time")
 	t.Parallel()
 	for _, c := range []struct {
 		script, needs string
 		nodes         int
 		strict        checker.Verdict
-		slow          bool
 	}{
-		{"alone.sh", "sh", 1, checker.Valid, false},
-		{"gossip.py", "python3", 3, checker.Invalid, true},
+		{"alone.sh", "sh", 1, checker.Valid},
+		{"gossip.py", "python3", 3, checker.Invalid},
 	} {
 		t.Run(fmt.Sprintf("%s/%d nodes", c.script, c.nodes), func(t *testing.T) {
-			if c.slow {
-				short.Skip(t, "it runs for two seconds of real time")
-			}
 			if _, err := exec.LookPath(c.needs); err != nil {
 				t.Skipf("%s is not installed", c.needs)
 			}
@@ -106,6 +103,7 @@ func TestScripts(t *testing.T) {
 
 // Kills and pauses also work on real processes. The other tests run nodes as goroutines.
 func TestKilledProcesses(t *testing.T) {
+	short.Skip(t, "it runs for three seconds of real time")
 	t.Parallel()
 	o := toyOptions(t, 3)
 	o.Nemesis, o.NemesisInterval, o.DataFlag, o.Rate = "kill,pause", 0.3, toyData, 100
@@ -119,6 +117,7 @@ func TestKilledProcesses(t *testing.T) {
 }
 
 func TestGrowingMemoryIsInvalid(t *testing.T) {
+	short.Skip(t, "the nodes fill 150 MiB each")
 	t.Parallel()
 	o := toyOptions(t, 600)
 	o.MaxRSS = 150

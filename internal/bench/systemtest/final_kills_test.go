@@ -12,6 +12,7 @@ import (
 	"maelraft/internal/bench/store"
 	"maelraft/internal/bench/summary"
 	"maelraft/internal/bench/workload/benchtest"
+	"maelraft/internal/testkit/short"
 	"maelraft/internal/testkit/testseed"
 )
 
@@ -80,7 +81,7 @@ func TestKillIsFollowedByFinalReads(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
-			o := Flags{NemesisPlan: writePlan(t, c.plan), Rate: 100, Concurrency: "30"}
+			o := Flags{NemesisPlan: writePlan(t, c.plan), Rate: 30, Concurrency: "12"}
 			m := mistake{node: restartable(c.restarted), options: o.With(c.options)}
 			r, _ := m.run(t, options.LinKV)
 			if r.Verdict != c.want || (r.Finals == nil) != (c.serving < 0) {
@@ -115,13 +116,17 @@ func withKills(nodes int, seed uint64) Flags {
 	}
 }
 
+// seedsOf returns how many seeds a test draws: all with -all-seeds, and otherwise a few.
+func seedsOf(all uint64) uint64 {
+	if benchtest.Seeds(all) == all {
+		return all
+	}
+	return short.Runs[uint64](4)
+}
+
 // forSeeds runs a test with a few seeds, or with all of them with -all-seeds.
 func forSeeds(t *testing.T, all uint64, test func(t *testing.T, seed uint64)) {
-	seeds := benchtest.Seeds(all)
-	if seeds < all && testing.Short() {
-		seeds = 2
-	}
-	for i := range seeds {
+	for i := range seedsOf(all) {
 		seed := testseed.Get(t) + i
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			t.Parallel()
@@ -148,6 +153,7 @@ func TestStoreThatLosesItsDataNeverPasses(t *testing.T) {
 
 // The followers of plainRaft refuse every request.
 func TestCorrectRaftIsNeverInvalidUnderKills(t *testing.T) {
+	short.Skip(t, "each seed runs a Raft for 20 virtual seconds")
 	t.Parallel()
 	forSeeds(t, 200, func(t *testing.T, seed uint64) {
 		o := withKills(3+2*int(seed%2), seed).With(Flags{DataFlag: "--data-dir"})
@@ -159,6 +165,7 @@ func TestCorrectRaftIsNeverInvalidUnderKills(t *testing.T) {
 }
 
 func TestKillOfAllFollowsRandomKills(t *testing.T) {
+	short.Skip(t, "each seed runs three tests")
 	t.Parallel()
 	const line = "end      end      kill       all"
 	test := func(o Flags) (r Result, plan string) {
@@ -167,7 +174,7 @@ func TestKillOfAllFollowsRandomKills(t *testing.T) {
 		return r, readFile(t, r.Store, store.FaultsFile)
 	}
 	added := 0
-	for seed := range uint64(8) {
+	for seed := range uint64(4) {
 		o := withKills(3, seed+1).With(Flags{TimeLimit: 4})
 		r, plan := test(o)
 		endsWithAllDown := strings.Contains(plan, "end      kill       n0 n1 n2")

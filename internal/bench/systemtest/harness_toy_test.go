@@ -68,7 +68,7 @@ type toy struct {
 	served  int                // requests from clients
 	applied map[string]int     // executed requests, by type
 	passed  map[string]toyBody // replies to forwarded requests, for deduplication
-	data    string             // the file that holds values and passed, if there is one
+	data    *os.File           // gets a line for each toyState, if there is a directory
 	members toyMembers
 	hoard   [][]byte
 }
@@ -81,33 +81,31 @@ type toyState struct {
 	Members toyMembers
 }
 
-// load reads the state that an earlier process saved.
-func (t *toy) load(args []string) {
-	i := slices.Index(args, toyData)
-	if i < 0 {
-		return
-	}
-	t.data = filepath.Join(args[i+1], "state")
-	if text, err := os.ReadFile(t.data); err == nil {
+// load reads the last state that an earlier process saved whole, and opens the file for more.
+func (t *toy) load(dir string) {
+	path := filepath.Join(dir, "state")
+	text, _ := os.ReadFile(path) // the first process has none
+	for _, line := range slices.Backward(bytes.Split(text, []byte("\n"))) {
 		var s toyState
-		if err := json.Unmarshal(text, &s); err != nil {
-			fmt.Fprintln(t.errs, "bad state", err)
+		if json.Unmarshal(line, &s) == nil {
+			t.values, t.passed, t.lastID, t.members = s.Values, s.Passed, s.LastID, s.Members
+			break
 		}
-		t.values, t.passed, t.lastID, t.members = s.Values, s.Passed, s.LastID, s.Members
+	}
+	var err error
+	t.data, err = os.OpenFile(path, os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o644)
+	if err != nil {
+		t.exit(4, err.Error())
 	}
 }
 
-// save writes the state atomically.
+// save appends the state, which costs far less than to replace the file.
 func (t *toy) save() {
-	if t.data == "" {
+	if t.data == nil {
 		return
 	}
 	text, _ := json.Marshal(toyState{t.values, t.passed, t.lastID, t.members})
-	err := os.WriteFile(t.data+".new", text, 0o644)
-	if err == nil {
-		err = os.Rename(t.data+".new", t.data)
-	}
-	if err != nil {
+	if _, err := fmt.Fprintf(t.data, "\n%s", text); err != nil {
 		t.exit(4, err.Error())
 	}
 }
@@ -149,7 +147,10 @@ func runToy(defect string, args []string, g *gate, in io.Reader, out io.WriteClo
 		values: map[string]string{}, copies: map[string]string{}, waiting: map[int]toyMessage{}, applied: map[string]int{},
 		passed: map[string]toyBody{},
 	}
-	t.load(args)
+	if i := slices.Index(args, toyData); i >= 0 {
+		t.load(args[i+1])
+		defer t.data.Close()
+	}
 	lines := bufio.NewScanner(in)
 	lines.Buffer(nil, 1<<20)
 	for !t.ended && lines.Scan() {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"maelraft/internal/bench/checker"
+	"maelraft/internal/testkit/short"
 )
 
 // viaHub makes n0 the only neighbor of every other node.
@@ -32,6 +33,7 @@ func spreading(links func(*setNode) []string, delay time.Duration) func(*sketch)
 
 // The test follows the advice. package diagnosis tests the limits of the rule.
 func TestAdviceOnLatencyTargets(t *testing.T) {
+	short.Skip(t, "each row runs 25 nodes")
 	t.Parallel()
 	for _, c := range []struct {
 		name   string

@@ -12,6 +12,7 @@ import (
 	"maelraft/internal/bench/cluster/clock"
 	"maelraft/internal/bench/store"
 	"maelraft/internal/bench/summary"
+	"maelraft/internal/testkit/short"
 )
 
 // slowly returns a node that takes in its input at once, and spends a time on each message.
@@ -188,6 +189,7 @@ func passingToken(n *sketch) {
 // Each of these nodes still sends when the test ends, at some of the speeds. Their backlog may make
 // them miss timeouts, but they have no loop.
 func TestCorrectNodesHaveNoForwardingLoop(t *testing.T) {
+	short.Skip(t, "the nodes of each row exchange thousands of messages")
 	t.Parallel()
 	next := func(s *setNode) []string { return []string{s.successor()} }
 	two, complete := Flags{NodeCount: 2}, Flags{NodeCount: 6, Topology: "total", Rate: 20}

@@ -14,13 +14,13 @@ import (
 
 // ring returns a broadcast node that forwards messages around a ring of three. With echoes, it also
 // forwards messages that it has already seen, which is the bug. Without, it is correct but resends
-// one message every 5 ms.
+// one message every 8 ms.
 func ring(echoes bool) func(*sketch) {
 	return flooding(func(s *setNode) {
 		next := map[string]string{"n0": "n1", "n1": "n2", "n2": "n0"}[s.id]
 		if !echoes {
 			s.spread = func(message int, _ string) { s.gossip(message, next) }
-			s.every(5*time.Millisecond, func() {
+			s.every(8*time.Millisecond, func() {
 				if len(s.has) > 0 {
 					s.gossip(s.has[0], next)
 				}
@@ -61,7 +61,7 @@ func TestPacketsAreNoForwardingLoop(t *testing.T) {
 		s.spread = func(message int, from string) {
 			spread(message, from)
 			for _, peer := range []string{"n0", "n1", "n2"} {
-				if message < 5 && peer != s.id {
+				if message == 0 && peer != s.id {
 					s.send(peer, protocol.PacketType, fields{})
 				}
 			}

@@ -15,6 +15,7 @@ import (
 	"maelraft/internal/bench/result/resultfile"
 	"maelraft/internal/bench/store"
 	"maelraft/internal/bench/summary"
+	"maelraft/internal/testkit/short"
 )
 
 // killedOnce returns a test of five nodes, of which the plan kills only the one with the disk.
@@ -29,6 +30,7 @@ func killedOnce(t *testing.T, workload string, forgets amnesia) mistake {
 }
 
 func TestKillOfOneNodeIsNamedInEveryOutput(t *testing.T) {
+	short.Skip(t, "each workload writes a page, and is checked twice more")
 	t.Parallel()
 	const want = "the bench killed n0 at 1.00"
 	for _, workload := range durableWorkloads {

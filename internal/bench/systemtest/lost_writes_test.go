@@ -12,7 +12,7 @@ import (
 	"maelraft/internal/bench/options"
 	"maelraft/internal/bench/result"
 	"maelraft/internal/bench/summary"
-	"maelraft/internal/bench/workload/benchtest"
+	"maelraft/internal/testkit/short"
 	"maelraft/internal/testkit/testseed"
 )
 
@@ -51,21 +51,17 @@ func testWithKills(t *testing.T, o Flags, forgets amnesia, seed uint64) (r Resul
 	return r, d.hasLostAcknowledged(e.History)
 }
 
+// lossSeeds is the number of tests of each node in each workload, with -all-seeds.
+const lossSeeds = 200
+
 // durableWorkloads has the workloads in which clients write.
 var durableWorkloads = []string{
 	options.LinKV, "txn-rw-register", "txn-list-append", "kafka", "g-counter", "pn-counter",
 	"g-set", "broadcast",
 }
 
-// lossSeeds returns the number of tests of each node in each workload: 200 with -all-seeds.
-func lossSeeds() uint64 {
-	if seeds := benchtest.Seeds(200); seeds == 200 || !testing.Short() {
-		return seeds
-	}
-	return 2
-}
-
 func TestLostWriteFailsTheTestAndNamesTheKill(t *testing.T) {
+	short.Skip(t, "each seed runs a cluster under kills")
 	t.Parallel()
 	for _, workload := range durableWorkloads {
 		for _, forgets := range []amnesia{forgetsEverything, forgetsLastWrite} {
@@ -77,10 +73,10 @@ func TestLostWriteFailsTheTestAndNamesTheKill(t *testing.T) {
 	}
 }
 
-// checkLossesAreSeen runs tests until lossSeeds of them have lost a write.
+// checkLossesAreSeen runs tests until enough of them have lost a write.
 func checkLossesAreSeen(t *testing.T, o Flags, forgets amnesia) {
 	seed := testseed.Get(t)
-	for losses := uint64(0); losses < lossSeeds(); seed++ {
+	for losses := uint64(0); losses < seedsOf(lossSeeds); seed++ {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			r, lost := testWithKills(t, o, forgets, seed)
 			if !lost && r.Verdict != "" {
@@ -104,9 +100,10 @@ func TestLostCommitFailsTheTest(t *testing.T) {
 }
 
 func TestDurableNodesPassUnderKills(t *testing.T) {
+	short.Skip(t, "each seed runs a cluster under kills")
 	t.Parallel()
 	for _, workload := range durableWorkloads {
-		for i := range lossSeeds() {
+		for i := range seedsOf(lossSeeds) {
 			seed := testseed.Get(t) + i
 			t.Run(fmt.Sprint(workload, "/seed ", seed), func(t *testing.T) {
 				t.Parallel()

@@ -21,6 +21,7 @@ import (
 	"maelraft/internal/bench/cluster/process"
 	"maelraft/internal/bench/history"
 	"maelraft/internal/bench/judge"
+	"maelraft/internal/testkit/short"
 )
 
 // nemesisOp is a kill, start, pause or resume in history.edn.
@@ -82,6 +83,7 @@ func TestMaelstromLimitsTheQueueOfAPausedNode(t *testing.T) {
 }
 
 func TestMaelstromTargets(t *testing.T) {
+	short.Skip(t, "each size of cluster has 300 faults")
 	t.Parallel()
 	for nodes, want := range map[int]map[string][]int{
 		2: {"nil": {1, 2}, ":one": {1}, ":minority-third": {0}, ":minority": {1}, ":majority": {2}},
@@ -354,7 +356,7 @@ func TestMaelstromWarnsOfOldData(t *testing.T) {
 		"USED/{node}": true, "--data-dir USED/new/{node}": false, "--config USED": false,
 	} {
 		args = strings.Replace(args, "USED", used, 1)
-		o := maelstromOptions(t, killedKeys+"-w g-counter -- "+args)
+		o := maelstromOptions(t, killedKeys+"--time-limit 2 -w g-counter -- "+args)
 		answer := answerOf(t, o, launchSketch(summing(1)))
 		if strings.Contains(answer, "was not empty before the test") != want {
 			t.Errorf("%s: %s", args, answer)

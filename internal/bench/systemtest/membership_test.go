@@ -27,22 +27,19 @@ func memberOptions(t *testing.T, seed uint64) Request {
 
 // TestMembership runs membership changes on toy nodes, alone and with other faults.
 func TestMembership(t *testing.T) {
+	short.Skip(t, "the changes need a long run")
 	t.Parallel()
 	for _, c := range []struct {
 		nemesis, defect, says string
 		strict                checker.Verdict
-		slow                  bool
 	}{
-		{"membership,partition,kill", "none", "", checker.Valid, false},
-		{"membership", "none", "", checker.Valid, true},
-		{"membership", "old-values", "not-linearizable", checker.Invalid, true},
-		{"membership", "odd-member", `names "n99"`, checker.Invalid, true},
+		{"membership,partition,kill", "none", "", checker.Valid},
+		{"membership", "none", "", checker.Valid},
+		{"membership", "old-values", "not-linearizable", checker.Invalid},
+		{"membership", "odd-member", `names "n99"`, checker.Invalid},
 	} {
 		for seed := range toySeeds() {
 			t.Run(fmt.Sprintf("%s/%s/%d", c.nemesis, c.defect, seed), func(t *testing.T) {
-				if c.slow {
-					short.Skip(t, "the changes need a long run")
-				}
 				t.Parallel()
 				o := memberOptions(t, seed+1)
 				o.Nemesis = c.nemesis

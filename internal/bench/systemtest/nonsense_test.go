@@ -25,6 +25,7 @@ import (
 	"maelraft/internal/bench/series"
 	"maelraft/internal/bench/summary"
 	"maelraft/internal/bench/virtual"
+	"maelraft/internal/testkit/short"
 )
 
 // This file replaces the sentences of real tests with nonsense, and repeats all that follows them:
@@ -265,6 +266,7 @@ func wantSameDecisions(t *testing.T, decide func(rewording) decisions) {
 }
 
 func TestSentencesDecideNothing(t *testing.T) {
+	short.Skip(t, "each row is judged, graded and checked five times")
 	t.Parallel()
 	raft := func(bug, scenario string, nodes int) (Request, func(*machine)) {
 		o := scenarioOptions(t, scenario, 1)

@@ -12,6 +12,7 @@ import (
 	"maelraft/internal/bench/cluster/process"
 	"maelraft/internal/bench/options"
 	"maelraft/internal/bench/result"
+	"maelraft/internal/testkit/short"
 )
 
 // behindPrimary is a node of echo that asks n0 before it replies. If n0 does not answer, the node
@@ -132,6 +133,7 @@ func TestMaxOutageOnABusyMachineIsUnknown(t *testing.T) {
 }
 
 func TestCampaignHasTheOutagesOfAllTests(t *testing.T) {
+	short.Skip(t, "it runs six tests")
 	t.Parallel()
 	for limit, want := range map[float64]string{
 		0: "In 1 test, writes stopped and did not resume.\n  Writes stopped for up to 17",

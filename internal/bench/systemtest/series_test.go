@@ -116,7 +116,7 @@ func TestLatestIsTheFailedTestOfTheCourse(t *testing.T) {
 func TestLatestShowsAFailedStageWhoseTestIsValid(t *testing.T) {
 	t.Parallel()
 	o := toyOptions(t, 1)
-	valid, _ := mustRun(t, "none", o)
+	valid, _ := mustRun(t, "none", o.With(Flags{Rate: 100}))
 	x := take(t, "raft-election", o, replaying(valid))
 	if x.err != nil || x.grades[0].Tests[0].Verdict != checker.Valid {
 		t.Fatalf("%+v, %v", x.grades, x.err)

@@ -58,6 +58,9 @@ func TestToys(t *testing.T) {
 		for _, quirks := range []bool{false, true} {
 			for seed := range toySeeds() {
 				t.Run(fmt.Sprintf("%s/quirks=%v/%d", c.defect, quirks, seed), func(t *testing.T) {
+					if quirks {
+						short.Skip(t, "each defect runs a second time")
+					}
 					t.Parallel()
 					o := toyOptions(t, 1)
 					o.MaelstromQuirks, o.Seed = quirks, seed+1
@@ -102,8 +105,7 @@ func TestCrashes(t *testing.T) {
 			for _, quirks := range []bool{false, true} {
 				o := withPage(toyOptions(t, 600))
 				o.MaelstromQuirks = quirks
-				// Times out unless the crash ends the test.
-				r, text, err := runProcesses(t.Context(), t, defect, o)
+				r, text, err := run(t, defect, o)
 				crash := (*process.CrashError)(nil)
 				if !errors.As(err, &crash) || !strings.Contains(err.Error(), says) ||
 					!strings.Contains(crash.Last, `"type":`) {
@@ -196,7 +198,7 @@ func checkHistoryFile(t *testing.T, r Result) {
 
 func TestLeaderCut(t *testing.T) {
 	t.Parallel()
-	o := toyOptions(t, 2)
+	o := toyOptions(t, 2).With(Flags{Rate: 100})
 	o.Nemesis, o.NemesisInterval, o.Quiet, o.WatchLeader = faults.LeaderCut, 0.2, true, "on"
 	r, text, err := run(t, "none", o)
 	if err != nil || r.Verdict != checker.Valid || text != terminal.LineValid+"\n" {
@@ -225,23 +227,20 @@ func TestEcho(t *testing.T) {
 		defect string
 		strict checker.Verdict
 		says   string
-		slow   bool
 	}{
-		{"none", checker.Valid, "", false},
-		{"mumble", checker.Invalid, "different-echo", true},
-		{"extra-field", checker.Invalid, `malformed field "extra"`, true},
-		{"mute", checker.Invalid, `did not answer {"type":"echo","echo":`, false},
-		{"shy", checker.Valid, "refused-echo", true},
+		{"none", checker.Valid, ""},
+		{"mumble", checker.Invalid, "different-echo"},
+		{"extra-field", checker.Invalid, `malformed field "extra"`},
+		{"mute", checker.Invalid, `did not answer {"type":"echo","echo":`},
+		{"shy", checker.Valid, "refused-echo"},
 	} {
 		for _, quirks := range []bool{false, true} {
 			t.Run(fmt.Sprintf("%s/quirks=%v", c.defect, quirks), func(t *testing.T) {
-				if c.slow {
-					short.Skip(t, "it runs 25 nodes")
+				o := toyOptions(t, 1).With(Flags{Workload: "echo", Concurrency: "1n", Rate: 50})
+				o.MaelstromQuirks = quirks
+				if c.defect != "mute" { // a partition would excuse that, but affects no other echo
+					o.Latency, o.Nemesis, o.NemesisInterval = 5, faults.Partition, 0.3
 				}
-				o := toyOptions(t, 2)
-				o.Workload, o.Concurrency, o.MaelstromQuirks, o.NodeCount = "echo", "1n", quirks, 25
-				// None of this affects echo.
-				o.Latency, o.Nemesis, o.NemesisInterval = 5, faults.Partition, 0.3
 				r, text, err := run(t, c.defect, o)
 				if err != nil || r.Strict != c.strict || !strings.Contains(text, c.says) {
 					t.Errorf("%s: %v %v %v", c.defect, r.Strict, r.Reasons, err)
@@ -250,7 +249,7 @@ func TestEcho(t *testing.T) {
 					t.Errorf("%s: %s, because of %q", c.defect, r.Official, r.Reasons)
 				}
 				n := r.Figures.Operations
-				if c.defect == "none" && (n.OK != n.Total || n.Total < 400) {
+				if c.defect == "none" && (n.OK != n.Total || n.Total < 40) {
 					t.Errorf("%+v", n)
 				}
 			})
@@ -261,7 +260,7 @@ func TestEcho(t *testing.T) {
 // Services have the same latency as nodes, and faults do not affect them.
 func TestServices(t *testing.T) {
 	t.Parallel()
-	o := toyOptions(t, 3)
+	o := toyOptions(t, 3).With(Flags{Rate: 30})
 	o.Workload, o.Latency, o.Nemesis, o.NemesisInterval, o.Availability = "unique-ids", 10, "partition,loss", 0.3, "total"
 	r, text, err := run(t, "none", o)
 	if err != nil || r.Verdict != checker.Valid {

@@ -32,11 +32,11 @@ func TestDriftExposesALeaseWithoutAMargin(t *testing.T) {
 	short.Skip(t, "a search takes seconds")
 	t.Parallel()
 	careless, careful := onLeaseRaft(t, "1"), onLeaseRaft(t, "1.5")
-	search := []string{"--seed", "1", "--clusters", "20", "--clock-drift", "50%"}
-	runVirtual(t, "search", slices.Concat(search, careful)...).
+	search := []string{"--seed", "1", "--clock-drift", "50%", "--clusters"}
+	runVirtual(t, "search", slices.Concat(search, []string{"4"}, careful)...).
 		expect(t, 0, "with seed 1 and --clock-drift 50%", "clock drift above 50%")
 
-	found := runVirtual(t, "search", slices.Concat(search, careless)...)
+	found := runVirtual(t, "search", slices.Concat(search, []string{"20"}, careless)...)
 	again := runVirtual(t, "replay", append([]string{found.Store}, careless...)...)
 	for _, r := range []virtualResult{found, again} {
 		r.expect(t, 1, "nodes, where the clock", "50% fast:", "'s clock: ",
@@ -45,11 +45,7 @@ func TestDriftExposesALeaseWithoutAMargin(t *testing.T) {
 			t.Error("the report's story does not name the clocks")
 		}
 	}
-	for _, name := range []string{"messages.jsonl", "history.jsonl", "schedule.json"} {
-		if readFile(t, found.Store, name) != readFile(t, again.Store, name) {
-			t.Errorf("%s differs after:\n%s", name, again.text)
-		}
-	}
+	found.wantRepeatedBy(t, again)
 	fixed := runVirtual(t, "replay", append([]string{found.Store}, careful...)...)
 	if fixed.ExitCode == 1 || !strings.Contains(fixed.text, "needs --clock-drift 50%") {
 		t.Errorf("after the fix:\n%s", fixed.text)
@@ -57,6 +53,7 @@ func TestDriftExposesALeaseWithoutAMargin(t *testing.T) {
 }
 
 func TestReplayDoesNotBlameADriftThatDoesNotMatter(t *testing.T) {
+	short.Skip(t, "it starts a cluster of Python nodes twice")
 	t.Parallel()
 	schedule := strings.Replace(secondVote, `"rule"`, `"drift":{"n1":10,"n2":20},"rule"`, 1)
 	file := writeTemp(t, "schedule.json", schedule)

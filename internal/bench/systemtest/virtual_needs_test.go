@@ -30,6 +30,7 @@ const (
 )
 
 func TestStaleReadHasItsNeedsAndItsAdviceEverywhere(t *testing.T) {
+	short.Skip(t, "it starts a cluster of Python nodes twice")
 	t.Parallel()
 	const needs = "This run needs: a read at n0, a deposed leader (step 10)."
 	const advice = "The leader did not hear from a majority"

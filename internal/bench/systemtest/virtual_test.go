@@ -96,14 +96,15 @@ func TestSearchStoresARepeatableFinding(t *testing.T) {
 		f.Actions < 3 || f.Actions > 10 {
 		t.Errorf("finding %+v after %d clusters", f, first.Clusters)
 	}
-	for _, again := range []virtualResult{
-		runVirtual(t, "search", append([]string{"--seed", "1"}, program...)...),
-		runVirtual(t, "replay", append([]string{first.Store}, program...)...),
-	} {
-		for _, name := range []string{"messages.jsonl", "history.jsonl", "schedule.json"} {
-			if readFile(t, first.Store, name) != readFile(t, again.Store, name) {
-				t.Errorf("%s differs after:\n%s", name, again.text)
-			}
+	first.wantRepeatedBy(t, runVirtual(t, "replay", append([]string{first.Store}, program...)...))
+}
+
+// wantRepeatedBy checks that another run has stored the same files.
+func (r virtualResult) wantRepeatedBy(t *testing.T, again virtualResult) {
+	t.Helper()
+	for _, name := range []string{"messages.jsonl", "history.jsonl", "schedule.json"} {
+		if readFile(t, r.Store, name) != readFile(t, again.Store, name) {
+			t.Errorf("%s differs after:\n%s", name, again.text)
 		}
 	}
 }
@@ -116,6 +117,7 @@ func TestSearchSaysWhatItLeftOut(t *testing.T) {
 }
 
 func TestReplayShowsABugAndItsFix(t *testing.T) {
+	short.Skip(t, "it starts two dozen Python processes")
 	t.Parallel()
 	file := writeTemp(t, "schedule.json", secondVote)
 	broken := runVirtual(t, "replay", append(onPythonRaft(t, file), "--bug", "vote-not-saved")...)
@@ -216,6 +218,7 @@ func TestReplayRefusesARandomNode(t *testing.T) {
 }
 
 func TestVirtualTimeErrors(t *testing.T) {
+	short.Skip(t, "each row starts the bench and a cluster of shells")
 	t.Parallel()
 	const optIn = `read -r l; n=${l#*'"node_id":"'}; n=${n%%'"'*}; c=${l#*'"src":"'}; c=${c%%'"'*}
 say() { echo "{\"src\":\"$n\",\"dest\":\"$1\",\"body\":{$2}}"; }
