@@ -63,6 +63,7 @@ func TestTemporaryDirectoryLastsAsLongAsItsTest(t *testing.T) {
 
 // With the kill nemesis, the bench gives our own node a data directory by default.
 func TestKillsOutOfTheBox(t *testing.T) {
+	short.Skip(t, "it runs a cluster for seconds of real time")
 	t.Parallel()
 	at := t.TempDir()
 	store := filepath.Join(at, "store")
@@ -214,6 +215,7 @@ func (r virtualPass) expect(t *testing.T, texts ...string) {
 }
 
 func TestSearchDefaultsToTheBuiltInNode(t *testing.T) {
+	short.Skip(t, "each restart of a node starts a process")
 	t.Parallel()
 	r := passVirtual(t, "search", "--seed", "1", "--clusters", "4")
 	r.expect(t, "of the built-in node", "Played: 4 clusters, and 32 for retries,",
@@ -224,6 +226,7 @@ func TestSearchDefaultsToTheBuiltInNode(t *testing.T) {
 }
 
 func TestReplayDefaultsToTheBuiltInNode(t *testing.T) {
+	short.Skip(t, "a replay starts dozens of processes")
 	t.Parallel()
 	const schedule = `{"version":1,"seed":1,"nodes":3,"disks":true,"actions":[
 {"id":1,"do":"wake","node":"n0"},

@@ -206,11 +206,9 @@ func TestEveryShellGetsEveryValue(t *testing.T) {
 }
 
 func TestHelpListsTheFaults(t *testing.T) {
-	t.Parallel()
-	out, err := maelraft("test", "--help").Output()
-	unwrapped := strings.Join(strings.Fields(string(out)), " ")
-	if err != nil || !strings.Contains(unwrapped, faults.Help()) {
-		t.Errorf("%v; %q is not in\n%s", err, faults.Help(), out)
+	help := strings.Join(strings.Fields(helpOf(t, "test")), " ")
+	if !strings.Contains(help, faults.Help()) {
+		t.Errorf("%q is not in\n%s", faults.Help(), help)
 	}
 }
 
@@ -230,8 +228,9 @@ maelraft() {
 }
 `
 
-// paste gives the commands in a text to a shell in dir, and checks those that it would run.
-func paste(t *testing.T, dir, text string) {
+// paste gives the commands in a text to a shell in dir, and checks those that it would run. A new
+// parser would take longer than the shell.
+func paste(t *testing.T, parser *kong.Kong, dir, text string) {
 	t.Helper()
 	script := ""
 	for _, match := range commandLine.FindAllStringSubmatch(text, -1) {
@@ -239,6 +238,9 @@ func paste(t *testing.T, dir, text string) {
 	}
 	for _, quoted := range quotedHelp.FindAllString(text, -1) {
 		script += strings.Trim(quoted, "'") + "\n"
+	}
+	if script == "" {
+		return
 	}
 	cmd := exec.Command("sh", "-c", pasteShell+script)
 	cmd.Dir, cmd.Env = dir, append(os.Environ(), beMain+"=1", "SELF="+self)
@@ -248,14 +250,14 @@ func paste(t *testing.T, dir, text string) {
 	}
 	for line := range strings.Lines(string(out)) {
 		words := strings.Split(strings.TrimSuffix(line, "\t\n"), "\t")
-		if err := checkPasted(words[0], words[1:]); err != nil {
+		if err := checkPasted(parser, words[0], words[1:]); err != nil {
 			t.Errorf("maelraft %s: %v", strings.Join(words[1:], " "), err)
 		}
 	}
 }
 
 // checkPasted returns the error with which maelraft would refuse some arguments in dir.
-func checkPasted(dir string, args []string) error {
+func checkPasted(parser *kong.Kong, dir string, args []string) error {
 	if args[0] == "help" {
 		return bench.WriteHelp(&strings.Builder{}, args[1])
 	}
@@ -267,7 +269,7 @@ func checkPasted(dir string, args []string) error {
 			return err
 		}
 	}
-	_, err := newParser(&commands{}).Parse(args)
+	_, err := parser.Parse(args)
 	return err
 }
 
@@ -282,17 +284,19 @@ func printedIn(t *testing.T, dir string, args ...string) string {
 }
 
 func TestCommandsOfTheHelpCanBePasted(t *testing.T) {
+	short.Skip(t, "each page starts a shell")
 	t.Parallel()
 	if _, err := exec.LookPath("python3"); err != nil {
 		t.Skip("the starter needs python3")
 	}
+	parser := newParser(&commands{})
 	for _, topic := range (bench.HelpCommand{}).Completions()["topic"] {
 		t.Run(topic, func(t *testing.T) {
 			var page strings.Builder
 			if err := bench.WriteHelp(&page, topic); err != nil {
 				t.Fatal(err)
 			}
-			paste(t, t.TempDir(), page.String())
+			paste(t, parser, t.TempDir(), page.String())
 		})
 	}
 }
@@ -311,13 +315,13 @@ func TestCommandsOfAStarterCanBePasted(t *testing.T) {
 			}
 			t.Parallel()
 			const name = "-it's my raft"
-			parent := t.TempDir()
-			paste(t, parent, printedIn(t, parent, "new", "--", language, name))
+			parser, parent := newParser(&commands{}), t.TempDir()
+			paste(t, parser, parent, printedIn(t, parent, "new", "--", language, name))
 			dir := filepath.Join(parent, name)
-			paste(t, dir, readFile(t, dir, "README.md"))
-			paste(t, dir, printedIn(t, dir, "help", "raft-election"))
+			paste(t, parser, dir, readFile(t, dir, "README.md"))
+			paste(t, parser, dir, printedIn(t, dir, "help", "raft-election"))
 			printedIn(t, parent, "new", language, "mine")
-			paste(t, parent, printedIn(t, parent, "help", "raft-election"))
+			paste(t, parser, parent, printedIn(t, parent, "help", "raft-election"))
 		})
 	}
 }

@@ -20,6 +20,7 @@ import (
 
 	official "github.com/jepsen-io/maelstrom/demo/go"
 
+	"maelraft/internal/testkit/short"
 	"maelraft/internal/testkit/testseed"
 	"maelraft/scripts/rig"
 )
@@ -209,6 +210,7 @@ func checkRetryWaits(t *testing.T, address string) {
 
 // The bench can test a cluster that requires client certificates.
 func TestServeWithCertificates(t *testing.T) {
+	short.Skip(t, "it tests a cluster for seconds of real time")
 	t.Parallel()
 	dir := t.TempDir()
 	// Where there is only one loopback address, all nodes have that.

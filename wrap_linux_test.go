@@ -10,6 +10,7 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 
@@ -21,14 +22,24 @@ import (
 const initLine = `{"src":"c0","dest":"n1","body":{"type":"init","msg_id":1,"node_id":"n1",` +
 	`"node_ids":["n0","n1"]}}` + "\n"
 
+// wrappedCat is how wrap has ended with cat as its server. The tests share one run.
+var wrappedCat struct {
+	once   sync.Once
+	code   int
+	output []byte
+}
+
 // needNamespaces skips a test if the system forbids them, except in CI.
 func needNamespaces(t *testing.T) {
 	t.Parallel()
-	cmd := maelraft("wrap", "--data-dir", t.TempDir(), "--client", "cat", "--", "cat")
-	cmd.Stdin = strings.NewReader(initLine)
-	out, _ := cmd.CombinedOutput()
-	if cmd.ProcessState.ExitCode() == 254 && os.Getenv("CI") != "true" {
-		t.Skip(string(out))
+	wrappedCat.once.Do(func() {
+		cmd := maelraft("wrap", "--data-dir", t.TempDir(), "--client", "cat", "--", "cat")
+		cmd.Stdin = strings.NewReader(initLine)
+		wrappedCat.output, _ = cmd.CombinedOutput()
+		wrappedCat.code = cmd.ProcessState.ExitCode()
+	})
+	if wrappedCat.code == 254 && os.Getenv("CI") != "true" {
+		t.Skip(string(wrappedCat.output))
 	}
 }
 
@@ -44,14 +55,15 @@ func script(t *testing.T, text string) string {
 	return path
 }
 
-// wrapTest returns a test of nodes that run wrap with some arguments.
+// wrapTest returns a test of a node that runs wrap with some arguments.
 func wrapTest(t *testing.T, wrapArgs, flags string) *exec.Cmd {
 	node := script(t, fmt.Sprintf(`exec %q wrap "$@" %s`, self, wrapArgs))
-	args := []string{"test", "--bin", node, "--data-flag=--data-dir", "--node-count", "3"}
+	args := []string{"test", "--bin", node, "--data-flag=--data-dir", "--node-count", "1"}
 	return maelraftIn(t.TempDir(), append(args, strings.Fields(flags)...)...)
 }
 
 func TestWrapReportsFailures(t *testing.T) {
+	short.Skip(t, "each row starts a tree of processes")
 	needNamespaces(t)
 	listens := fmt.Sprintf("%q serve --id n0 --peers n0=127.0.0.1:4000", self)
 	for _, c := range []struct {
@@ -116,11 +128,9 @@ func TestCampaignStopsAtARefusal(t *testing.T) {
 
 func TestWrapAnswersInitOnlyIfTheServerListens(t *testing.T) {
 	needNamespaces(t)
-	cmd := maelraft("wrap", "--data-dir", t.TempDir(), "--client", "cat", "--", "cat")
-	cmd.Stdin = strings.NewReader(initLine)
 	const want = "maelraft: the server has not opened any TCP port\n"
-	if out, _ := cmd.CombinedOutput(); string(out) != want {
-		t.Errorf("got %q", out)
+	if string(wrappedCat.output) != want {
+		t.Errorf("got %q", wrappedCat.output)
 	}
 }
 
@@ -203,11 +213,12 @@ func hasExited(pid string) error {
 
 // Like Redis, this daemon keeps neither its parent, group and streams nor its environment.
 func TestDaemonDoesNotOutliveTheTest(t *testing.T) {
+	short.Skip(t, "it starts the bench, wrap and Python")
 	needNamespaces(t)
 	const daemon = `from subprocess import *; print("daemon", Popen(["/bin/sleep", "600"], env={}, ` +
 		`start_new_session=True, stdin=DEVNULL, stdout=DEVNULL, stderr=DEVNULL).pid)`
 	server := fmt.Sprintf("%q -c '%s'", python.Require(t), daemon)
-	out, _ := wrapTest(t, "--client cat -- "+server, "--node-count 1").CombinedOutput()
+	out, _ := wrapTest(t, "--client cat -- "+server, "--watch-leader off").CombinedOutput()
 	found := regexp.MustCompile(`daemon (\d+)`).FindSubmatch(out)
 	if found == nil {
 		t.Fatal(string(out))
@@ -225,7 +236,7 @@ func TestWrappedClusterSurvivesFaults(t *testing.T) {
 	cmd := wrapTest(t, fmt.Sprintf("--client %q --peer {name}={ip}:4000 -- "+
 		"%q serve --id {name} --peers {peers} --listen 0.0.0.0:4000 --insecure "+
 		"-- --workload g-set", client, self),
-		"-w g-set --rate 20 --nemesis partition,kill,loss --time-limit 8 --seed 1")
+		"-w g-set --node-count 3 --rate 20 --nemesis partition,kill,loss --time-limit 8 --seed 1")
 	if out, err := cmd.CombinedOutput(); err != nil || !strings.Contains(string(out), "Withstood") {
 		t.Errorf("%v\n%s", err, out)
 	}
