@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"io"
 	"math/rand/v2"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -23,6 +25,7 @@ type textChecker struct {
 }
 
 func (c textChecker) check(text string, opts CheckOptions) (check.Result, error) {
+	_ = os.Remove(filepath.Join(c.dir, "history")) // ext4 would flush a file that is overwritten
 	opts.Files = []string{writeFile(c.T, c.dir, "history", text)}
 	r, err := Check(c.Context(), opts, io.Discard)
 	if err != nil {

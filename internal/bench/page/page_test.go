@@ -94,18 +94,23 @@ func fakeStory(n int) result.Story {
 	s.Result.Checked.Strict.Add(checker.Anomaly{
 		Name: "odd", Story: []string{"key 0:", hostile, "no order explains it"}, Page: "<html><script>" + hostile + "</script></html>",
 	})
+	s.Messages = fakeJournal(end, 50)
+	return s
+}
+
+// fakeJournal has n messages after the start, each fault and the violation of a fakeStory.
+func fakeJournal(end time.Duration, n int) io.Reader {
 	var lines strings.Builder
 	body, _ := json.Marshal(map[string]string{"type": hostile, "text": strings.Repeat("body ", 100)}) // strings always marshal
 	for k, around := range []time.Duration{0, end / 4, end / 3, 3 * end / 4} {
-		for i := range 1000 {
+		for i := range n {
 			sent := around + time.Duration(i)*3*time.Millisecond
 			fmt.Fprintf(&lines, `{"id":%d,"src":"n%d","dest":"n%d","type":"append","sent_ns":%d,"received_ns":%d,"body":%s}`+"\n",
-				1000*k+i, i%5, (i+1)%5, sent, sent+10, body)
+				n*k+i, i%5, (i+1)%5, sent, sent+10, body)
 		}
 	}
 	lines.WriteString(`{"note":"all of them"}` + "\n")
-	s.Messages = strings.NewReader(lines.String())
-	return s
+	return strings.NewReader(lines.String())
 }
 
 func pageText(t *testing.T, s result.Story) string {
@@ -213,6 +218,7 @@ func TestPageIsBounded(t *testing.T) {
 	t.Parallel()
 	n := max(short.Runs(100_000), 2*maxPoints)
 	s := fakeStory(n)
+	s.Messages = fakeJournal(s.End, 1000)
 	slow := s.Ops[n*7/9]
 	slow.Returned.Time = slow.Invoked.Time + 9*time.Second
 	s.Result.Checked.Strict.Anomalies[0].Page = strings.Repeat("x", maxPicture+1)

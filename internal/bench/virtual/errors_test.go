@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"maelraft/internal/base/proc"
+	"maelraft/internal/testkit/short"
 )
 
 func TestNodeErrors(t *testing.T) {
@@ -122,6 +123,7 @@ func TestHangShowsTheEvidence(t *testing.T) {
 }
 
 func TestBusyLoopIsAnError(t *testing.T) {
+	short.Skip(t, "a process takes 6,000 turns")
 	wakes := slices.Repeat([]Action{do(Wake, "n0")}, maxSpins)
 	if _, err := newDriver(t, fake("")).Play(scheduleOf(1, wakes...), Exact); err != nil {
 		t.Errorf("timers a second apart: %v", err)

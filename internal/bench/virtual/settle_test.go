@@ -12,7 +12,10 @@ import (
 	"maelraft/scripts/python"
 )
 
-const plantsDir = "../../../docs/course/solutions"
+const (
+	plantsDir        = "../../../docs/course/solutions"
+	whyStallsAreSlow = "the calm phase gives Python nodes many turns"
+)
 
 // plantDriver runs a plant of the Raft in Python. Each pair of edits replaces a text of its source.
 func plantDriver(t *testing.T, name string, edits ...string) *Driver {
@@ -74,53 +77,52 @@ type stall struct {
 	rule     string
 	figure   string
 	advice   string
-	slow     bool
 }
 
 var stalls = []stall{
 	{
 		"candidate-never-retries", after(Calm{}, twoLosses...),
-		RuleNoLeader, "n0, in term 1, never campaigns again", adviceNoCampaign, false,
+		RuleNoLeader, "n0, in term 1, never campaigns again", adviceNoCampaign,
 	},
 	{
 		"timeouts-not-random", after(Calm{}),
-		RuleNoLeader, "several nodes campaign at the same moment", adviceSplitVotes, true,
+		RuleNoLeader, "several nodes campaign at the same moment", adviceSplitVotes,
 	},
 	{
 		"refused-vote-resets-timer", after(Calm{Running: bare, Repeat: OutdatedVotes}, refusals...),
-		RuleNoLeader, "Votes: grants 0, refuses", adviceRefusedVotes, true,
+		RuleNoLeader, "Votes: grants 0, refuses", adviceRefusedVotes,
 	},
 	{
 		"vote-outlives-its-term", after(Calm{Running: bare}, twoLosses...),
-		RuleNoLeader, "gets 1 of the 2 votes", adviceGrant, true,
+		RuleNoLeader, "gets 1 of the 2 votes", adviceGrant,
 	},
 	{
 		"heartbeat-does-not-reset-timer", after(Calm{Idle: true}),
-		RuleNoSteadyLeader, "A leader is elected 6 times", adviceHeartbeats, true,
+		RuleNoSteadyLeader, "A leader is elected 6 times", adviceHeartbeats,
 	},
 	{
 		"lost-request-keeps-its-slot", after(Calm{}, outage...),
-		RuleNoCatchUp, "n1 has acknowledged the log up to index 1", adviceResend, true,
+		RuleNoCatchUp, "n1 has acknowledged the log up to index 1", adviceResend,
 	},
 	{
 		"commit-stops-at-old-term", after(Calm{Running: bare}, oldEntry...),
-		RuleNoService, "The first uncommitted one, 2, is of term 1", adviceOldEntry, true,
+		RuleNoService, "The first uncommitted one, 2, is of term 1", adviceOldEntry,
 	},
 	{
 		"leader-does-not-count-itself", after(Calm{Running: bare}),
-		RuleNoService, "2 of 3 nodes have them", adviceBareMajority, true,
+		RuleNoService, "2 of 3 nodes have them", adviceBareMajority,
 	},
 	{
 		"read-waits-for-a-write", after(Calm{Requests: []Kind{Read, Write}}),
-		RuleNoService, "no read is served", adviceReadWaits, true,
+		RuleNoService, "no read is served", adviceReadWaits,
 	},
 }
 
 func TestStallsAreFoundAndExplained(t *testing.T) {
 	for _, c := range stalls {
 		t.Run(c.plant, func(t *testing.T) {
-			if c.slow {
-				short.Skip(t, "the calm phase gives Python nodes many turns")
+			if c.plant != "candidate-never-retries" {
+				short.Skip(t, whyStallsAreSlow)
 			}
 			t.Parallel()
 			c.check(t, plantDriver(t, c.plant))
@@ -130,6 +132,7 @@ func TestStallsAreFoundAndExplained(t *testing.T) {
 
 // These stalls are edits to a correct variant.
 func TestOtherStallsAreExplained(t *testing.T) {
+	short.Skip(t, whyStallsAreSlow)
 	const resetTimer = "        self.reset_election_timer()\n"
 	const acceptEntries = "    def accept_entries(self, body):\n"
 	newLeader := withLeader(write("n0", 1), do(Wake, "n1"), delivery("n1", "n0", "request_vote", 5))
@@ -145,54 +148,51 @@ func TestOtherStallsAreExplained(t *testing.T) {
 	}{
 		{"no own vote", []string{"self.votes = {self.net.node_id}", "self.votes = set()"}, stall{
 			"no-proxy", after(Calm{Running: bare}),
-			RuleNoLeader, "gets 2 of the 2 votes", adviceMajority, false,
+			RuleNoLeader, "gets 2 of the 2 votes", adviceMajority,
 		}},
 		{"same term again", []string{"term + 1,", "term + (self.role != CANDIDATE),"}, stall{
 			"no-proxy", after(Calm{Running: bare}, twoLosses...),
-			RuleNoLeader, "n0 campaigns only in term 1.", adviceTerms, true,
+			RuleNoLeader, "n0 campaigns only in term 1.", adviceTerms,
 		}},
 		{"terms are ignored", []string{"if term > self.store.term:", "if False:"}, stall{
 			"no-proxy", after(Calm{Running: bare}, slices.Repeat(twoLosses[:1], 30)...),
-			RuleNoLeader, "after it has heard of term", adviceTerms, true,
+			RuleNoLeader, "after it has heard of term", adviceTerms,
 		}},
 		{"old term restarts the timer", []string{acceptEntries, acceptEntries + resetTimer}, stall{
 			"no-proxy", after(Calm{Running: []string{"n1", "n2"}, Repeat: OutdatedAppends},
 				withLeader(do(Wake, "n2"), do(Wake, "n2"), do(Wake, "n1"))...),
-			RuleNoLeader, "never campaigns again", adviceStaleAppends, true,
+			RuleNoLeader, "never campaigns again", adviceStaleAppends,
 		}},
 		{"votes arrive after a later term", nil, stall{
 			"refused-vote-resets-timer", lateVotes,
-			RuleNoLeader, "gets 2 of the 3 votes", adviceRefusedVotes, true,
+			RuleNoLeader, "gets 2 of the 3 votes", adviceRefusedVotes,
 		}},
 		{"rare heartbeats", []string{"now + HEARTBEAT_INTERVAL", "now + 100"}, stall{
 			"no-proxy", after(Calm{Idle: true}),
-			RuleNoSteadyLeader, "after the last AppendEntries", adviceRareHeartbeats, true,
+			RuleNoSteadyLeader, "after the last AppendEntries", adviceRareHeartbeats,
 		}},
 		{"leader campaigns", []string{"self.role != LEADER and self.net", "self.net"}, stall{
 			"no-proxy", after(Calm{Idle: true}),
-			RuleNoSteadyLeader, "it campaigns itself", adviceLeaderCampaigns, true,
+			RuleNoSteadyLeader, "it campaigns itself", adviceLeaderCampaigns,
 		}},
 		{"no backup", neverBacksUp, stall{
 			"no-proxy", after(Calm{Running: bare}, newLeader...),
-			RuleNoCatchUp, "rejects", adviceBackUp, true,
+			RuleNoCatchUp, "rejects", adviceBackUp,
 		}},
 		{"no backup, and false is omitted", neverBacksUp, stall{
 			"omitted-flags", after(Calm{Running: bare},
 				withLeader(delivery("n0", "n1", "append_entries", 3), write("n0", 1),
 					do(Wake, "n1"), delivery("n1", "n0", "request_vote", 6))...),
-			RuleNoCatchUp, "rejects", adviceBackUp, true,
+			RuleNoCatchUp, "rejects", adviceBackUp,
 		}},
 		{"endless loop", nil, stall{
 			"sending-undoes-the-backup",
 			after(Calm{Running: bare}, withLeader(write("n0", 1), write("n0", 2), do(Wake, "n1"))...),
-			RuleNoCatchUp, "in a loop, which the bench breaks off", adviceBackUp, true,
+			RuleNoCatchUp, "in a loop, which the bench breaks off", adviceBackUp,
 		}},
 	}
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
-			if c.slow {
-				short.Skip(t, "the calm phase gives Python nodes many turns")
-			}
 			t.Parallel()
 			c.check(t, plantDriver(t, c.plant, c.edits...))
 		})
@@ -217,6 +217,7 @@ func (c stall) check(t *testing.T, d *Driver) {
 }
 
 func TestCorrectRaftsPassTheSchedulesOfStalls(t *testing.T) {
+	short.Skip(t, "each variant plays all schedules in Python")
 	all, err := plants.Load(plantsDir)
 	if err != nil {
 		t.Fatal(err)
@@ -231,9 +232,6 @@ func TestCorrectRaftsPassTheSchedulesOfStalls(t *testing.T) {
 	}
 	for _, plant := range all {
 		t.Run(plant.Name, func(t *testing.T) {
-			if plant.Name != "no-op" && plant.Name != "omitted-flags" {
-				short.Skip(t, "each variant plays all schedules in Python")
-			}
 			t.Parallel()
 			d := plantDriver(t, plant.Name)
 			timeout, err := d.ElectionTimeout()
@@ -258,6 +256,7 @@ func TestElectionTimeoutIsMeasured(t *testing.T) {
 }
 
 func TestLeaderWithoutVotesEndsTheMeasurement(t *testing.T) {
+	short.Skip(t, "it starts a cluster of Python nodes")
 	c, err := plantDriver(t, "no-proxy", "nodes // 2 + 1", "1").Start(1, 3)
 	if err != nil {
 		t.Fatal(err)
@@ -268,6 +267,7 @@ func TestLeaderWithoutVotesEndsTheMeasurement(t *testing.T) {
 }
 
 func TestCalmIsSkippedWhereTheBenchCannotKnow(t *testing.T) {
+	short.Skip(t, whyStallsAreSlow)
 	stalling, noTimeout := after(Calm{Running: bare}), after(Calm{})
 	noTimeout.Calm.Timeout = 0
 	for _, c := range []struct {

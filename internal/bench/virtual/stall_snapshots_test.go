@@ -25,6 +25,7 @@ var behind = after(Calm{Running: []string{"n0", "n2"}}, withLeader(
 	delivery("n1", "n0", "append_entries_res", 5), write("n0", 2))...)
 
 func TestStallsAtSnapshotsAreExplained(t *testing.T) {
+	short.Skip(t, whyStallsAreSlow)
 	const (
 		isIgnored = `self.bug == "snapshot-reply-ignored"`
 		isHandled = `self.on_install_snapshot(message)`
@@ -35,31 +36,28 @@ func TestStallsAtSnapshotsAreExplained(t *testing.T) {
 		stall
 	}{
 		{"reply ignored", isIgnored, "True", stall{
-			"", behind, RuleNoCatchUp, "n2 answers", adviceSnapshotReply, false,
+			"", behind, RuleNoCatchUp, "n2 answers", adviceSnapshotReply,
 		}},
 		{"not installed", isNew, "if", stall{
-			"", behind, RuleNoCatchUp, "n2 has answered a snapshot", "", true,
+			"", behind, RuleNoCatchUp, "n2 has answered a snapshot", "",
 		}},
 		{"no handler", isHandled, `self.net.reply(message, {"type": "error", "term": 0})`, stall{
-			"", behind, RuleNoCatchUp, "n2 answers InstallSnapshot with an error", "", true,
+			"", behind, RuleNoCatchUp, "n2 answers InstallSnapshot with an error", "",
 		}},
 		{"ignored", isHandled, "pass", stall{
-			"", behind, RuleNoSteadyLeader, "It has not answered that.", "", true,
+			"", behind, RuleNoSteadyLeader, "It has not answered that.", "",
 		}},
 		{"never sent", "self.install_snapshot(peer)", "pass", stall{
-			"", behind, RuleNoSteadyLeader, "n2 campaigns", "", true,
+			"", behind, RuleNoSteadyLeader, "n2 campaigns", "",
 		}},
 		{"last chunk never sent", `"data": snapshot["values"],
         }, on_reply)`, `"data": snapshot["values"], "done": False,
         }, lambda reply: None)`, stall{
-			"", behind, RuleNoCatchUp, "a chunk of a snapshot up to index 2", "", true,
+			"", behind, RuleNoCatchUp, "a chunk of a snapshot up to index 2", "",
 		}},
 	}
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
-			if c.slow {
-				short.Skip(t, "the calm phase gives Python nodes many turns")
-			}
 			t.Parallel()
 			c.check(t, snapshotsDriver(t, c.old, c.replacement))
 		})
@@ -67,6 +65,7 @@ func TestStallsAtSnapshotsAreExplained(t *testing.T) {
 }
 
 func TestSolutionKeepsItsDiskSmall(t *testing.T) {
+	short.Skip(t, "a Python node syncs 100 writes")
 	dir := t.TempDir()
 	program := []string{"-S", "-B", plantsDir + "/snapshots.py", "--data-dir", dir}
 	c, err := newDriver(t, Config{Bin: python.Require(t), Args: program}).Start(1, 1)
@@ -90,8 +89,8 @@ func TestSolutionKeepsItsDiskSmall(t *testing.T) {
 }
 
 func TestLeaderIsRightToIgnoreAnEarlierTerm(t *testing.T) {
-	short.Skip(t, "the calm phase gives Python nodes many turns")
+	short.Skip(t, whyStallsAreSlow)
 	d := snapshotsDriver(t, `self.bug == "snapshot-reply-ignored"`, `reply["term"] < term`,
 		`self.observe_term(body["term"])`, "pass")
-	stall{"", behind, RuleNoCatchUp, "but with an earlier term", "", true}.check(t, d)
+	stall{"", behind, RuleNoCatchUp, "but with an earlier term", ""}.check(t, d)
 }

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"maelraft/internal/bench/faults/faultplan"
+	"maelraft/internal/testkit/short"
 )
 
 // writes runs steps such as "a3@0" (three times a, at offset 0), "size2" and "sync" on a file. Its
@@ -80,6 +81,7 @@ func statesAfterTears(t *testing.T, steps ...string) string {
 }
 
 func TestFileTearsOnlyBetweenSectors(t *testing.T) {
+	short.Skip(t, "each row syncs a file and installs a filter 16 times")
 	for steps, want := range map[string]string{
 		"a3@0":                              "",
 		"a3@0 sync b3@3":                    "a3",

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"maelraft/internal/testkit/short"
+	"maelraft/scripts/python"
 )
 
 // running is a starter's process, after its init as n0 of two nodes.
@@ -34,6 +35,10 @@ func build(t *testing.T, s Starter, onStart string) string {
 	tool := map[string]string{"python": "python3", "go": "go", "javascript": "node"}[s.Language]
 	if _, err := exec.LookPath(tool); err != nil {
 		t.Skipf("%s is not installed", tool)
+	}
+	if s.Language == "python" { // a wrapper in PATH, such as pyenv's, starts slowly
+		interpreters := filepath.Dir(python.Require(t))
+		t.Setenv("PATH", interpreters+string(filepath.ListSeparator)+os.Getenv("PATH"))
 	}
 	dir := t.TempDir()
 	if err := s.Write(dir); err != nil {

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"maelraft/internal/bench/virtual"
+	"maelraft/internal/testkit/short"
 )
 
 // virtualProbes cancel their first timer. After one to two hours they send a request, whose
@@ -63,6 +64,7 @@ func probeTimer(t *testing.T, c *virtual.Cluster) int64 {
 }
 
 func TestVirtualTime(t *testing.T) {
+	short.Skip(t, "each restart of a node starts a process")
 	forEachStarter(t, func(t *testing.T, s Starter) {
 		bin := build(t, s, virtualProbes[s.Language])
 		config := virtual.Config{Bin: bin, DataFlag: virtual.DefaultDataFlag}

@@ -120,6 +120,7 @@ func TestCounterShowsEntriesAppliedTwice(t *testing.T) {
 }
 
 func TestHalfOfFourNodesIsNoMajority(t *testing.T) {
+	skipIfShort(t)
 	checkOpening(t, firstEven, planted(t, "upper-median-commits"), raft(t, ""))
 }
 

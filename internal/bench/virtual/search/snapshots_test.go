@@ -42,6 +42,7 @@ func TestSteeringFindsBugsOfSnapshots(t *testing.T) {
 }
 
 func TestSteeredFollowersInstallSnapshots(t *testing.T) {
+	skipIfShort(t)
 	const clusters = 6
 	events, f := playSteered(t, clusters)
 	if f != nil || events.Snapshots < clusters/2 {

@@ -49,6 +49,7 @@ func deliveredCells(c *virtual.Cluster) (all []cell) {
 }
 
 func TestEachCellIsDelivered(t *testing.T) {
+	skipIfShort(t)
 	d, err := virtual.New(t.Context(), raft(t, ""))
 	if err != nil {
 		t.Fatal(err)

@@ -11,23 +11,12 @@ import (
 	"maelraft/scripts/python"
 )
 
-const (
-	raftFile = "../../../../../docs/course/solutions/raft.py"
-	whySlow  = "each search starts dozens of Python processes"
-)
+const raftFile = "../../../../../docs/course/solutions/raft.py"
 
-// One of these bugs needs a restart, and the other the clients' history.
-func TestFindsAndShrinksTwoBugs(t *testing.T) {
-	t.Run("restart", func(t *testing.T) { findAndShrink(t, "vote-not-saved") })
-	t.Run("history", func(t *testing.T) {
-		short.Skip(t, whySlow)
-		findAndShrink(t, "stale-read")
-	})
-}
-
-func TestFindsAndShrinksOtherBugs(t *testing.T) {
-	short.Skip(t, whySlow)
+func TestFindsAndShrinksBugs(t *testing.T) {
+	short.Skip(t, "each search starts dozens of Python processes")
 	findAndShrink(t,
+		"vote-not-saved", "stale-read",
 		"two-votes-per-term", "vote-for-a-short-log", "longer-log-wins", "half-is-a-majority",
 		"stale-terms-count", "figure-8", "no-consistency-check", "commit-to-the-log-end",
 		"truncate-always", "heartbeat-clears-vote", "deleted-entries-return",
