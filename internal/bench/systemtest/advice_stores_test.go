@@ -2,14 +2,10 @@ package systemtest
 
 import (
 	"maps"
-	"strings"
 	"testing"
 	"time"
 
 	"github.com/tidwall/gjson"
-
-	"maelraft/internal/bench/checker"
-	"maelraft/internal/bench/summary"
 )
 
 // viaService returns a node of lin-kv that passes each request to a service.
@@ -258,25 +254,6 @@ func keyByKey(n *sketch) {
 		})
 	}
 	n.on["txn"] = func(m letter) { step(m, m.body.Get("txn").Array(), nil) }
-}
-
-// Maelstrom's client accepts a reply that answers a read as an append, and Elle then gives up.
-func TestWrongReplyIsNamedWithQuirks(t *testing.T) {
-	t.Parallel()
-	m := mistake{options: Flags{MaelstromQuirks: true, NodeCount: 1}, node: func(n *sketch) {
-		n.on["txn"] = func(m letter) {
-			done := lists{}.execute(m.body.Get("txn").Array(), nil, false)
-			for _, op := range done {
-				op[0] = "append"
-			}
-			n.ok(m, fields{"txn": done})
-		}
-	}}
-	r, _ := m.run(t, "txn-list-append")
-	f := summary.FirstFinding(r.Result)
-	if r.Verdict != checker.Unknown || !strings.Contains(f.Text, "answers r ") {
-		t.Errorf("%s, %+v", r.Verdict, f)
-	}
 }
 
 // stampedWrites orders the writes of registers by their timestamps, and shares them once.

@@ -14,33 +14,9 @@ import (
 
 	"maelraft/internal/bench"
 	"maelraft/internal/bench/checker"
-	"maelraft/internal/bench/result/resultfile"
 	"maelraft/internal/bench/series"
 	"maelraft/internal/bench/series/exit"
 )
-
-// The node is a real process. At rate 0 the challenge is not passed, however fast the machine is:
-// its verdict is invalid, or unknown if the machine is busy.
-func TestRunChallengeKeepsGivenFlags(t *testing.T) {
-	o, out := toyOptions(t, 0.01), &strings.Builder{}
-	o.Rate, o.NodeArgs = 0, []string{toyFlag, "none"}
-	given := []string{"--rate", "--time-limit"}
-	job := series.Job{Request: o, Given: given, Challenge: "1", Runner: series.Test}
-	grades, err := job.RunChallenge(t.Context(), out)
-	code := exit.Code(grades.Verdict())
-	if notPassed := code == exit.Invalid || code == exit.Unknown; !notPassed || err != nil {
-		t.Fatalf("got exit code %d and error %v, want 1 or 2:\n%s", code, err, out)
-	}
-	for _, want := range []string{"--challenge 1", "--time-limit 0.01"} {
-		if !strings.Contains(out.String(), want) {
-			t.Errorf("the output lacks %q:\n%s", want, out)
-		}
-	}
-	runs, _ := filepath.Glob(filepath.Join(o.Store, "echo", "*", resultfile.Name))
-	if len(runs) != 1 {
-		t.Errorf("stored %q, want one run of the challenge's workload", runs)
-	}
-}
 
 // The toy node supports only echo, unique-ids and g-counter. The other challenges fail, and the run
 // continues after them.

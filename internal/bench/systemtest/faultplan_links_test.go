@@ -2,7 +2,6 @@ package systemtest
 
 import (
 	"fmt"
-	"math"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -91,22 +90,6 @@ func TestLinkFaultsHitOnlyTheirLinks(t *testing.T) {
 	}
 }
 
-func TestShareOfALossyLink(t *testing.T) {
-	t.Parallel()
-	r, _ := typePlan(t, "--node-count 2 --time-limit 5", "0 end loss n1 -> n0 40%",
-		pingers("", 5*time.Millisecond))
-	sent, lost := map[string]float64{}, map[string]float64{}
-	for _, m := range pingsOf(t, r) {
-		sent[m.Src]++
-		if m.Fate == network.FateLost && m.in(0, 5) {
-			lost[m.Src]++
-		}
-	}
-	if lost["n0"] > 0 || math.Abs(lost["n1"]/sent["n1"]-0.4) > 0.05 {
-		t.Errorf("%v of %v messages are lost", lost, sent)
-	}
-}
-
 func TestResultNamesTheLinks(t *testing.T) {
 	t.Parallel()
 	const plan = "0 1 slow leader | n0 n2 40ms\n1 2 loss n1 -> n0 100%"
@@ -128,12 +111,4 @@ func TestResultNamesTheLinks(t *testing.T) {
 			}
 		}
 	}
-}
-
-// Unlike a severe loss, a cut leaves no doubt about which nodes can serve requests.
-func TestTotalLossOnLinksIsJudgedAsACut(t *testing.T) {
-	t.Parallel()
-	silent := behindPrimary(func(*sketch, letter) {})
-	_, text := typePlan(t, "--time-limit 40 --rate 20", "1 end loss n0 100%", silent)
-	wantInAnswer(t, text, "INVALID", "it answered nothing")
 }

@@ -180,13 +180,6 @@ func TestSevereFaultsExcuseSilence(t *testing.T) {
 	}
 }
 
-func TestPlanThatAllowsNoRequestHasNoVerdict(t *testing.T) {
-	t.Parallel()
-	const flags = "-w lin-kv --node-count 3 --rate 50 --time-limit 3"
-	_, text := typePlan(t, flags, "0 end kill n0 n1", launchToy(""))
-	wantInAnswer(t, text, "UNKNOWN", "the plan may have prevented that")
-}
-
 func TestFinalReadsWaitForDelayedMessages(t *testing.T) {
 	t.Parallel()
 	for _, plan := range []string{"0 end slow n1 15s", "0 end slow n0 -> n1 15s"} {

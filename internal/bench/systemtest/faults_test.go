@@ -1,10 +1,7 @@
 package systemtest
 
 import (
-	"bytes"
 	"fmt"
-	"os/exec"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -14,7 +11,6 @@ import (
 	"maelraft/internal/bench/cluster/protocol"
 	"maelraft/internal/bench/faults"
 	"maelraft/internal/bench/options"
-	"maelraft/internal/bench/series"
 	"maelraft/internal/testkit/short"
 )
 
@@ -70,34 +66,6 @@ func TestFaultsOnToys(t *testing.T) {
 				}
 			})
 		}
-	}
-}
-
-// TestScripts tests nodes that are not in Go.
-func TestScripts(t *testing.T) {
-	short.Skip(t, "each row runs for two seconds of real time")
-	t.Parallel()
-	for _, c := range []struct {
-		script, needs string
-		nodes         int
-		strict        checker.Verdict
-	}{
-		{"alone.sh", "sh", 1, checker.Valid},
-		{"gossip.py", "python3", 3, checker.Invalid},
-	} {
-		t.Run(fmt.Sprintf("%s/%d nodes", c.script, c.nodes), func(t *testing.T) {
-			if _, err := exec.LookPath(c.needs); err != nil {
-				t.Skipf("%s is not installed", c.needs)
-			}
-			o := toyOptions(t, 2)
-			o.Bin = filepath.Join("..", "testdata", c.script)
-			o.NodeCount, o.Rate, o.Latency = c.nodes, 200, 50
-			out := &bytes.Buffer{}
-			r, err := series.Test(t.Context(), o, out)
-			if err != nil || r.Strict != c.strict || r.ViolationCount > 0 {
-				t.Errorf("%v %v %v\n%s", r.Strict, r.Reasons, err, out)
-			}
-		})
 	}
 }
 

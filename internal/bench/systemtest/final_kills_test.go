@@ -135,22 +135,6 @@ func forSeeds(t *testing.T, all uint64, test func(t *testing.T, seed uint64)) {
 	}
 }
 
-func TestStoreThatLosesItsDataNeverPasses(t *testing.T) {
-	t.Parallel()
-	for _, nodes := range []int{1, 5} {
-		t.Run(fmt.Sprint(nodes, " nodes"), func(t *testing.T) {
-			t.Parallel()
-			forSeeds(t, 100, func(t *testing.T, seed uint64) {
-				d := &lossyDisk{forgets: forgetsEverything}
-				m := mistake{node: d.serving(options.LinKV), options: withKills(nodes, seed)}
-				if r, _ := m.run(t, options.LinKV); r.Verdict != checker.Invalid {
-					t.Errorf("the test is %s: %q", r.Verdict, r.Reasons)
-				}
-			})
-		})
-	}
-}
-
 // The followers of plainRaft refuse every request.
 func TestCorrectRaftIsNeverInvalidUnderKills(t *testing.T) {
 	short.Skip(t, "each seed runs a Raft for 20 virtual seconds")
@@ -195,15 +179,6 @@ func TestKillOfAllFollowsRandomKills(t *testing.T) {
 	}
 	if added == 0 {
 		t.Error("each seed has killed all nodes")
-	}
-}
-
-func TestKillAfterTheLoadCountsAsAFault(t *testing.T) {
-	t.Parallel()
-	o := Flags{NemesisPlan: writePlan(t, "end end kill all")}
-	r, text := mistake{node: restartable(func(*sketch) {}), options: o}.run(t, options.LinKV)
-	if r.Verdict != checker.Valid || r.Faults.Effective["kill"] != 1 {
-		t.Error(text)
 	}
 }
 

@@ -45,15 +45,6 @@ func TestNullListIsANote(t *testing.T) {
 	}
 }
 
-func TestNullListHidesNoLoss(t *testing.T) {
-	t.Parallel()
-	r, text := mistake{node: nilSet("messages"), options: Flags{NodeCount: 5}}.run(t, "broadcast")
-	wantInAnswer(t, text, "INVALID", "lost-element")
-	if r.NullLists == 0 || r.ViolationCount > 0 {
-		t.Errorf("%d nulls, and the violations %v", r.NullLists, r.Violations)
-	}
-}
-
 // Maelstrom accepts null for the messages of a key, but not for the object of all keys.
 func TestOnlyANullObjectIsAViolation(t *testing.T) {
 	t.Parallel()

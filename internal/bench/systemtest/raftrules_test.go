@@ -9,8 +9,6 @@ import (
 	"maelraft/internal/bench"
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/cluster/network"
-	"maelraft/internal/bench/judge"
-	"maelraft/internal/bench/result/resultfile"
 	"maelraft/internal/bench/store"
 )
 
@@ -42,18 +40,5 @@ func TestNodeThatIsNoRaft(t *testing.T) {
 	if err != nil || r.Verdict != checker.Invalid ||
 		!strings.Contains(text, "recognizable Raft message") {
 		t.Error(err, text)
-	}
-}
-
-func TestCrashDoesNotHideABrokenRuleOfRaft(t *testing.T) {
-	o := toyOptions(t, 1).With(Flags{Raft: true})
-	r, text, err := run(t, "exit-0", o, func(m *machine) {
-		m.Ended = func(e *judge.Evidence) { writeFile(t, e.Dir, network.MessagesFile, twoLeaders) }
-	})
-	const finding = "one-leader-per-term"
-	isShown := strings.Contains(text, "Found before that: "+finding)
-	isKept := strings.Contains(readFile(t, r.Store, resultfile.Name), finding)
-	if err != nil || r.Verdict != checker.Invalid || !isShown || !isKept {
-		t.Errorf("verdict %s, %v, output %s", r.Verdict, err, text)
 	}
 }

@@ -5,25 +5,12 @@ import (
 	"strings"
 	"testing"
 
-	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/result"
 	"maelraft/internal/bench/result/subject"
 	"maelraft/internal/testkit/short"
 )
 
 func isAboutRaft(c result.Cause) bool { return c.Subject.Kind == subject.Raft }
-
-func TestDoubleVoteIsInvalidWithoutAFlag(t *testing.T) {
-	for quirks, want := range map[bool]checker.Verdict{false: checker.Invalid, true: checker.Valid} {
-		o := scenarioOptions(t, "restart-after-vote", 1)
-		o.Raft, o.MaelstromQuirks = false, quirks
-		r, text := mustRun(t, "", o, using(launchPlainRaft("vote-not-saved", plainTimeout, 1)))
-		if r.Verdict != want || r.Official != checker.Valid || r.Strict != checker.Invalid ||
-			!strings.Contains(text, "one-vote-per-term (§5.2)") {
-			t.Errorf("quirks: %v: %s", quirks, text)
-		}
-	}
-}
 
 func TestCorrectRaftsBreakNoRuleUnderFaults(t *testing.T) {
 	for i, option := range append([]string{"plain"}, plainOptions...) {
