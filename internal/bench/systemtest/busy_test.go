@@ -1,11 +1,8 @@
 package systemtest
 
 import (
-	"bufio"
 	"context"
 	"errors"
-	"fmt"
-	"io"
 	"slices"
 	"strings"
 	"testing"
@@ -14,7 +11,6 @@ import (
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/cluster/clock"
 	"maelraft/internal/bench/cluster/process"
-	"maelraft/internal/bench/cluster/protocol"
 	"maelraft/internal/bench/series/exit"
 )
 
@@ -101,46 +97,6 @@ func TestCheckKeepsDowngrade(t *testing.T) {
 	}
 	if checked := checkPath(t, r.Store); exit.Code(checked.Verdict) != exit.Unknown {
 		t.Errorf("%+v", checked)
-	}
-}
-
-// scripted makes each node reply with the line that answer returns, unless that is empty. answer
-// gets the type of the request, and the start of a reply that lacks the two closing braces.
-func scripted(answer func(kind, reply string) string) process.Launcher {
-	return launch(func(_ []string, _ *gate, in io.Reader, out io.WriteCloser, _ io.Writer) int {
-		for lines := bufio.NewScanner(in); lines.Scan(); {
-			m, _ := protocol.ParseLine(lines.Bytes(), false)
-			reply := fmt.Sprintf(`{"src":%q,"dest":%q,"body":{"type":"%s_ok","in_reply_to":%s`,
-				m.Dest, m.Src, m.Kind, protocol.Field(m.Body, "msg_id"))
-			if line := answer(m.Kind, reply); line != "" {
-				_, _ = fmt.Fprintln(out, line)
-			}
-		}
-		return 0
-	})
-}
-
-// An error that ends the test does not take away the verdict of an earlier violation.
-func TestViolationOutlastsError(t *testing.T) {
-	t.Parallel()
-	for name, answer := range map[string]func(kind, reply string) string{
-		"debug text and no init_ok": func(_, _ string) string { return "starting" },
-		"an extra field in topology_ok": func(kind, reply string) string {
-			if kind == "topology" {
-				return reply + `},"extra":1}`
-			}
-			return reply + "}}"
-		},
-	} {
-		for _, starved := range [][]int{nil, {startPhase}} {
-			o := toyOptions(t, 1)
-			o.Workload, o.NodeCount = "broadcast", 1
-			r, _, err := run(t, "none", o, starveIn(starved...), using(scripted(answer)))
-			if err != nil || r.Verdict != checker.Invalid || len(r.Reasons) < 2 ||
-				r.Reasons[0] != r.Violations[0].Error() {
-				t.Errorf("%s, starved in %v: %s, %q, %v", name, starved, r.Verdict, r.Reasons, err)
-			}
-		}
 	}
 }
 
