@@ -10,7 +10,7 @@ import (
 )
 
 func TestLeaseReadsHoldUpToTheirBoundOfDrift(t *testing.T) {
-	short.Skip(t, "each search takes seconds")
+	short.SkipLong(t, "each search takes seconds")
 	t.Parallel()
 	search := func(drift string) []string {
 		return []string{

@@ -111,8 +111,7 @@ mechanical: build
 
 # Check that the bench rejects its faulty toy nodes and accepts the correct ones.
 toys:
-	$(GO) test ./internal/bench/systemtest -run 'TestToys|TestFaultsOnToys|TestEcho|TestScript' -toy-seeds 20 -timeout 30m
-	$(GO) test ./internal/bench/systemtest -run TestCatalog -all-seeds -timeout 30m
+	$(GO) test ./internal/bench/systemtest -toy-seeds 20 -all-seeds -timeout 30m
 	$(GO) test ./internal/bench/checker/isolation -histories 10000 -transactions 100000 -timeout 30m
 
 DIFFERENTIAL := bin/differential

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"maelraft/internal/base/capture"
+	"maelraft/internal/testkit/short"
 	"maelraft/raft"
 	"maelraft/raft/driver"
 )
@@ -166,8 +167,8 @@ func TestMeasurementsAndSnapshotsDoNotOverlap(t *testing.T) {
 		slow  bool
 	}{{10 * time.Millisecond, false}, {time.Second, true}} {
 		t.Run(c.pause.String(), func(t *testing.T) {
-			if c.slow && testing.Short() {
-				t.Skip("runs without -short: ticks through minutes of virtual time")
+			if c.slow {
+				short.Skip(t, "ticks through minutes of virtual time")
 			}
 			inBubbles(t, []string{"in memory", "streamed"}, func(t *testing.T, name string) {
 				machine := &heap{takes: 3 * time.Second}

@@ -273,7 +273,7 @@ func TestOnlyAListedExampleMayFail(t *testing.T) {
 func TestOnlyAnUnchangedPageIsSkipped(t *testing.T) {
 	today := readFile(t, root, "README.md")
 	for text, wantSkip := range map[string]bool{
-		today + "\nA sentence.\n":        true,
+		today + "\nA sentence.\n":       true,
 		today + "\n```sh\nfalse\n```\n": false,
 	} {
 		m := manual{dir: t.TempDir()}

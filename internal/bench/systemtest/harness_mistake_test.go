@@ -13,6 +13,7 @@ import (
 	"maelraft/internal/bench/options/shell"
 	"maelraft/internal/bench/result"
 	"maelraft/internal/bench/summary"
+	"maelraft/internal/testkit/short"
 )
 
 // mistake is a node, and the advice that it must get. Its last screen is in testdata/screens.
@@ -103,17 +104,17 @@ func (m mistake) mended() mistake {
 	return m
 }
 
-// testAdvice tests each mistake. A short run checks only the first finding. A full run also checks
-// the screen, the advice by Maelstrom's rules, and the mended node.
+// testAdvice tests each mistake. A short run checks only the first finding. The slow tests also
+// check the screen, the advice by Maelstrom's rules, and the mended node.
 func testAdvice(t *testing.T, workload string, all []mistake) {
-	if testing.Short() {
+	if short.SkipsSlow() {
 		t.Parallel() // a screen needs the process's working directory
 	}
 	checkScreenFiles(t, all)
 	for _, m := range all {
 		golden := screenFile(t, m)
 		t.Run(m.name, func(t *testing.T) {
-			if testing.Short() {
+			if short.SkipsSlow() {
 				t.Parallel()
 				r, _ := m.run(t, workload)
 				m.checkAdvice(t, r)

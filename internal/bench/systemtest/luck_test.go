@@ -153,7 +153,7 @@ func (row luckRow) options(t *testing.T) Request {
 // TestLuck counts how often faulty and correct nodes pass a test of the challenges. With
 // -luck-seeds, it prints the table of results/tester.md.
 func TestLuck(t *testing.T) {
-	short.Skip(t, "it plays whole challenges")
+	short.SkipLong(t, "it plays whole challenges")
 	t.Parallel()
 	seeds, table := max(*luckSeeds, 1), make([]string, len(luckRows))
 	t.Cleanup(func() { fmt.Print(strings.Join(table, "")) })

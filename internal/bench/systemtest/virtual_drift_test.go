@@ -29,7 +29,7 @@ func onLeaseRaft(t *testing.T, ratio string) []string {
 }
 
 func TestDriftExposesALeaseWithoutAMargin(t *testing.T) {
-	short.Skip(t, "a search takes seconds")
+	short.SkipLong(t, "a search takes seconds")
 	t.Parallel()
 	careless, careful := onLeaseRaft(t, "1"), onLeaseRaft(t, "1.5")
 	search := []string{"--seed", "1", "--clock-drift", "50%", "--clusters"}

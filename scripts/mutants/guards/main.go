@@ -66,11 +66,11 @@ var mutatedFiles = map[string][]string{
 const noTest = "^$"
 
 type options struct {
-	judges                map[string][]string
+	judges          map[string][]string
 	only, run, skip string
-	jobs, repeat          int
-	verbose               bool
-	page                  string
+	jobs, repeat    int
+	verbose         bool
+	page            string
 }
 
 func main() {

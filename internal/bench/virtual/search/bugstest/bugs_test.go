@@ -14,7 +14,7 @@ import (
 const raftFile = "../../../../../docs/course/solutions/raft.py"
 
 func TestFindsAndShrinksBugs(t *testing.T) {
-	short.Skip(t, "each search starts dozens of Python processes")
+	short.SkipLong(t, "each search starts dozens of Python processes")
 	findAndShrink(t,
 		"vote-not-saved", "stale-read",
 		"two-votes-per-term", "vote-for-a-short-log", "longer-log-wins", "half-is-a-majority",
