@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 
 	"maelraft/internal/testkit/short"
 	"maelraft/internal/testkit/simfs"
@@ -311,7 +311,9 @@ func TestStageConcurrentWithWrite(t *testing.T) {
 }
 
 // Close keeps the lock until Stage has finished, and Stage writes nothing after Close.
-func TestCloseWaitsForStage(t *testing.T) {
+func TestCloseWaitsForStage(t *testing.T) { synctest.Test(t, closeWaitsForStage) }
+
+func closeWaitsForStage(t *testing.T) {
 	fs := &counting{FS: simfs.New(nil)}
 	s, _, err := open(fs, io.Discard)
 	if err != nil {
@@ -322,9 +324,7 @@ func TestCloseWaitsForStage(t *testing.T) {
 	go func() { staged <- s.Stage(raft.Snapshot{Index: 1, Term: 1, State: make([]byte, 3<<20)}) }()
 	fs.gate <- struct{}{} // Stage has started, and blocks in its next write
 	go func() { closed <- s.Close() }()
-	for range 1000 { // give Close the chance to return too early
-		runtime.Gosched()
-	}
+	synctest.Wait()
 	if len(closed) > 0 {
 		t.Error("Close returned while Stage was running")
 	}
