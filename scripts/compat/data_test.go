@@ -15,6 +15,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"maelraft/internal/testkit/short"
 	"maelraft/internal/testkit/testseed"
 	"maelraft/kv"
 	"maelraft/maelstrom"
@@ -56,6 +57,9 @@ func forEachFixture(t *testing.T, test func(*testing.T, dataFixture), names ...s
 	for _, release := range releases {
 		for _, name := range names {
 			t.Run(release.String()+"/"+name, func(t *testing.T) {
+				if release != releases[0] && release != releases[len(releases)-1] {
+					short.Skip(t, "it starts whole clusters for each release")
+				}
 				f := dataFixture{release: release, dir: t.TempDir()}
 				err := os.CopyFS(f.dir, openFixture(t, release, name, &f.dataManifest))
 				if err != nil || len(f.Values) == 0 || len(f.Executed) == 0 {

@@ -1,7 +1,6 @@
 package docs
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"net"
@@ -23,12 +22,8 @@ import (
 // home stands for the working directory in the manual.
 const home = "/home/you"
 
-var (
-	// slow matches the commands that start nodes or the compiler.
-	slow = regexp.MustCompile(`\b(serve|test|learn|search|replay|go) `)
-	// onlyReads matches the commands that a reader would repeat until a cluster is ready.
-	onlyReads = regexp.MustCompile(`^(\S+ (status|member list) |grep |curl \S+/readyz$)`)
-)
+// onlyReads matches the commands that a reader would repeat until a cluster is ready.
+var onlyReads = regexp.MustCompile(`^(\S+ (status|member list) |grep |curl \S+/readyz$)`)
 
 // pagesAtOnce may exceed the number of cores, because the commands of a page mostly wait.
 const pagesAtOnce = 4
@@ -36,6 +31,7 @@ const pagesAtOnce = 4
 // The examples use several loopback addresses, which only Linux has. The pages start in a fixed
 // order. With t.Parallel, the longest one could start last.
 func TestConsoleExamples(t *testing.T) {
+	skipUnlessFull(t)
 	t.Parallel()
 	bin := buildProgram(t)
 	m := chosenManual(t)
@@ -58,9 +54,6 @@ func TestConsoleExamples(t *testing.T) {
 
 func (m manual) replay(t *testing.T, bin, file string, steps []step) {
 	m.skipIfUnchanged(t, file)
-	if slices.ContainsFunc(steps, step.isSlow) {
-		skipUnlessFull(t)
-	}
 	user := asCaller
 	if file == serversPage {
 		needEtcd(t)
@@ -90,9 +83,6 @@ type step struct {
 	command, output string
 	block           block
 }
-
-// isSlow also looks into a file, which may be a script.
-func (s step) isSlow() bool { return slow.MatchString(cmp.Or(s.command, s.block.text)) }
 
 func stepsOf(p page) (steps []step) {
 	for _, b := range p.blocks {

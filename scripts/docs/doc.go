@@ -1,8 +1,8 @@
 // Package docs holds the tests of the manual.
 //
 // Make test checks the links, the pages that comments and messages name, the list of packages and
-// the troubleshooting page. It also replays the pages whose commands end at once. The other tests
-// take minutes and need the flag -full, which make docs-check passes.
+// the troubleshooting page. The other tests take minutes and need the flag -full, which make
+// docs-check passes.
 //
 // With the flag -release, which make compat passes, the examples are those of the latest release's
 // manual, on the pages where they differ from today's. They still run against the work tree, and
