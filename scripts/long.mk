@@ -7,38 +7,44 @@ NEW_SEED := $(shell date +%s)
 .PHONY: long $(addprefix long-,$(AREAS))
 long:
 	$(if $(filter-out $(AREAS),$(AREA)),$(error AREA must be one of: $(AREAS)))
-	@for area in $(AREA); do \
-		MAELRAFT_TEST_SEED=$(NEW_SEED) $(MAKE) long-$$area NEW_SEED=$(NEW_SEED) || \
+	@for area in $(AREA); do $(MAKE) long-$$area NEW_SEED=$(NEW_SEED) || \
 		{ echo "repeat: make long AREA=$$area NEW_SEED=$(NEW_SEED)"; exit 1; }; done
 
-# No two seconds of the clock give the same run, because the ranges of seeds do not overlap.
+# Short tests keep their fixed seed, because they may draw too few cases for all that they require.
+FULL = MAELRAFT_TEST_SEED=$(NEW_SEED) $(MAKE) full
+# The ranges of seeds of two different seconds do not overlap.
 NEW_RANGE = FIRST=$(NEW_SEED)0000
 
+# $(call except,PACKAGES,OTHERS) lists the first packages without the others.
+except = $(filter-out $(shell $(GO) list $(2)),$(shell $(GO) list $(1)))
+SERVER_PACKAGES := ./maelstrom/internal/server/... ./maelstrom/internal/operator/...
+COURSE_PACKAGES := $(addprefix ./internal/bench/,raft/... series/... virtual/...)
+OWN_NODE_TESTS  := ./internal/bench/run/inprocess
+
 long-raft:
-	$(MAKE) full PACKAGES='./raft/... ./kv/... ./internal/base/...'
+	$(FULL) PACKAGES='./raft/... ./kv/... ./internal/base/... ./internal/testkit/...'
 	$(MAKE) sim $(NEW_RANGE) SEEDS=1500
 	$(MAKE) explore STATES=30000
 
 long-node:
-	$(MAKE) full PACKAGES='./maelstrom/... ./internal/bench/run/inprocess'
+	$(FULL) PACKAGES='$(call except,./maelstrom/...,$(SERVER_PACKAGES)) $(OWN_NODE_TESTS)'
 	$(MAKE) smoke search SEED=$(NEW_SEED)
 	$(MAKE) swarm $(NEW_RANGE) SEEDS=600
 	$(MAKE) plans PLANS=60
 	$(MAKE) attempts
 
 long-server:
-	$(MAKE) full PACKAGES='. ./scripts/...'
-	$(MAKE) mistakes power-cut CUTS=5
+	$(FULL) PACKAGES='$(SERVER_PACKAGES) . ./scripts/...'
+	$(MAKE) mistakes $(NEW_RANGE)
+	$(MAKE) power-cut CUTS=5
 	$(MAKE) cross portable
 
-COURSE_PACKAGES = $(addprefix ./internal/bench/,raft/... series/... virtual/...)
-BENCH_PACKAGES  = $(filter-out $(shell $(GO) list $(COURSE_PACKAGES)) %/inprocess,$(shell $(GO) list ./internal/bench/...))
 long-bench:
-	$(MAKE) full PACKAGES='$(BENCH_PACKAGES)'
+	$(FULL) PACKAGES='$(call except,./internal/bench/...,$(COURSE_PACKAGES) $(OWN_NODE_TESTS))'
 	$(MAKE) toys differential
 
 long-course:
-	$(MAKE) full PACKAGES='$(COURSE_PACKAGES)'
+	$(FULL) PACKAGES='$(COURSE_PACKAGES)'
 	$(MAKE) course
 
 long-raft-mutants:

@@ -19,6 +19,7 @@ else
 	@set -e; copy=$$(mktemp -d); trap 'rm -rf "$$copy"' EXIT; trap 'exit 1' INT TERM; \
 		export TMPDIR="$$copy"; git archive '$(AGAINST)' | tar -x -C "$$copy"; \
 		rm -r "$$copy"/scripts/*; cp -R scripts/internal scripts/measure "$$copy/scripts/"; \
+		mkdir -p "$$copy/internal/testkit"; cp -R internal/testkit/testcluster "$$copy/internal/testkit/"; \
 		echo "measuring $(AGAINST)"; (cd "$$copy/$(AVAILABILITY)"; $(DRAWN) -save "$$copy/tallies.json"); \
 		echo "measuring the work tree"; cd $(AVAILABILITY); $(DRAWN) -against "$$copy/tallies.json"
 endif

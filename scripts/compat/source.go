@@ -28,7 +28,7 @@ func (r Release) Source(t testing.TB, root string) string {
 	return dir
 }
 
-// SkipOutsideCI skips a test that cannot run here. CI must run every test, so there the test fails.
+// SkipOutsideCI skips a test that cannot run here. CI must lack nothing, so there the test fails.
 func SkipOutsideCI(t testing.TB, format string, args ...any) {
 	t.Helper()
 	if os.Getenv("CI") == "true" {

@@ -1,6 +1,6 @@
 // Package typecheck resolves the names in a package's source. It serves the tests that keep
-// boundaries between the files of one package, which the compiler does not know, the test that
-// every mutant compiles, and that of the manual's Go names.
+// boundaries between the files of one package, which the compiler does not know, and that of the
+// manual's Go names.
 package typecheck
 
 import (

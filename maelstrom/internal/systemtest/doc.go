@@ -67,5 +67,5 @@
 //	process            exit codes, and real pipes         node.go, options.go
 //	logs               the log on stderr                  logs
 //	longrun            memory and catching up under load  the whole node
-//	stall_linux        delays by large requests or state  the whole node
+//	stall_linux        delays by large requests           the whole node
 package systemtest

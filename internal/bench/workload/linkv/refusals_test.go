@@ -4,7 +4,6 @@ import (
 	"testing"
 
 	"maelraft/internal/bench/history"
-	_ "maelraft/internal/bench/workload/benchtest" // make toys passes its flag to every workload
 )
 
 // other is an operation that is no history.Refuser.
