@@ -31,7 +31,10 @@ func TestExamplesCompile(t *testing.T) {
 			default:
 				compiled = append(compiled, withoutLayout(b.text))
 				if b.title == "" && !b.mayFail { // with a title, the page's own commands build it
-					t.Run(name, func(t *testing.T) { m.build(t, b) })
+					t.Run(name, func(t *testing.T) {
+						m.skipIfUnchanged(t, file)
+						m.build(t, b)
+					})
 				}
 			}
 		}

@@ -24,8 +24,11 @@ import (
 // Timeout limits every wait. Only a failure takes this long, so it can suit a busy machine.
 const Timeout = time.Minute
 
-// pollInterval is the pause between the attempts of Until.
-const pollInterval = 10 * time.Millisecond
+// The pauses between attempts. The start of a program costs far more than a request.
+const (
+	pollInterval    = 10 * time.Millisecond
+	commandInterval = 250 * time.Millisecond
+)
 
 // Rig is a working directory with the processes that run in it.
 type Rig struct {
@@ -82,7 +85,7 @@ func (r *Rig) Run(argv ...string) (string, error) {
 
 // Retry runs a command until it succeeds.
 func (r *Rig) Retry(argv ...string) error {
-	return Until(func() error {
+	return repeat(commandInterval, func() error {
 		_, err := r.Run(argv...)
 		return err
 	})
@@ -116,8 +119,10 @@ func (r *Rig) Logs() string {
 }
 
 // Until calls try until it returns nil. After Timeout it returns the last error.
-func Until(try func() error) error {
-	for deadline := time.Now().Add(Timeout); ; time.Sleep(pollInterval) {
+func Until(try func() error) error { return repeat(pollInterval, try) }
+
+func repeat(pause time.Duration, try func() error) error {
+	for deadline := time.Now().Add(Timeout); ; time.Sleep(pause) {
 		err := try()
 		if err == nil {
 			return nil
