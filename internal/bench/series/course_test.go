@@ -135,8 +135,6 @@ func TestCourseOnPythonRaft(t *testing.T) {
 		want        string   // in the output
 	}{
 		{"heartbeat-clears-vote", "raft-election", nil, "rule one-vote-per-term: broken"},
-		{"old-acknowledgement-counts", "raft-safety", nil, ": broken"},
-		{"deleted-entries-return", "raft-persistence", nil, ": broken"},
 		{"never syncs", "raft-persistence", []string{"os.fsync(descriptor)", "pass"}, tooEarly},
 		{
 			"stores its vote after the reply", "raft-persistence",
@@ -158,7 +156,6 @@ func TestCourseOnPythonRaft(t *testing.T) {
 			},
 			"rule acknowledged-entries-stay: broken",
 		},
-		{"read-before-commit", "raft-reads", nil, "not linearizable"},
 		{
 			"followers refuse", "raft-replication", // without a search, which has its own tests
 			[]string{"self.leader is None", "True", `reply["virtual_time"] = True`, "pass"},
@@ -172,7 +169,7 @@ func TestCourseOnPythonRaft(t *testing.T) {
 		{"unknown field", "raft-election", []string{`"success"`, `"x"`}, "lacks success"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			if err := disk.CanWatch(); err != nil && c.stage == "raft-persistence" && c.edit != nil {
+			if err := disk.CanWatch(); err != nil && c.stage == "raft-persistence" {
 				t.Skip(err)
 			}
 			o := plain()

@@ -217,7 +217,7 @@ func (c stall) check(t *testing.T, d *Driver) {
 }
 
 func TestCorrectRaftsPassTheSchedulesOfStalls(t *testing.T) {
-	short.Skip(t, "each variant plays all schedules in Python")
+	short.SkipLong(t, "each variant plays all schedules in Python")
 	all, err := plants.Load(plantsDir)
 	if err != nil {
 		t.Fatal(err)

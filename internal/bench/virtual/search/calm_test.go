@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"maelraft/internal/bench/virtual"
+	"maelraft/internal/testkit/short"
 	"maelraft/scripts/mutants/plants"
 	"maelraft/scripts/python"
 )
@@ -25,7 +26,7 @@ func planted(t *testing.T, name string) virtual.Config {
 
 // Each of these stalls needs another feature of the calm phase, and its story keeps only that one.
 func TestFindsAndShrinksStalls(t *testing.T) {
-	skipIfShort(t)
+	short.SkipLong(t, "it searches each seeded stall")
 	for _, c := range []struct {
 		plant, rule     string
 		actions         int // at most

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"maelraft/internal/bench/virtual"
+	"maelraft/internal/testkit/short"
 	"maelraft/scripts/python"
 )
 
@@ -36,6 +37,7 @@ const (
 )
 
 func TestScriptsFindMistakesWithSnapshots(t *testing.T) {
+	short.SkipLong(t, "it searches each seeded bug")
 	for _, c := range []struct{ name, old, new, rule, says string }{
 		{
 			"a deposed leader's is installed", `if not self.is_stale(body["term"]):`, "if True:",
