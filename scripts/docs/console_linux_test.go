@@ -25,14 +25,13 @@ const home = "/home/you"
 // onlyReads matches the commands that a reader would repeat until a cluster is ready.
 var onlyReads = regexp.MustCompile(`^(\S+ (status|member list) |grep |curl \S+/readyz$)`)
 
-// pagesAtOnce may exceed the number of cores, because the commands of a page mostly wait.
-const pagesAtOnce = 4
+// pagesAtOnce is low, because the bench reports faults that come late on a busy machine.
+const pagesAtOnce = 2
 
 // The examples use several loopback addresses, which only Linux has. The pages start in a fixed
 // order. With t.Parallel, the longest one could start last.
 func TestConsoleExamples(t *testing.T) {
 	skipUnlessFull(t)
-	t.Parallel()
 	bin := buildProgram(t)
 	m := chosenManual(t)
 	slots := make(chan struct{}, pagesAtOnce)

@@ -43,7 +43,6 @@ func requireFreePorts(t *testing.T, script string) {
 
 func TestREADMECommands(t *testing.T) {
 	skipUnlessFull(t)
-	t.Parallel()
 	m := chosenManual(t)
 	m.skipIfUnchanged(t, "README.md")
 	commands := shellCommands(m.read(t, "README.md"))
