@@ -17,7 +17,7 @@ import (
 )
 
 // Each lesson's scenario takes, on our node, all the steps that its captions describe.
-func TestLessons(t *testing.T) {
+func TestLessonsInRealTime(t *testing.T) {
 	short.Skip(t, "the lessons run in real time, for ten seconds")
 	t.Parallel()
 	var lessons sync.WaitGroup // they mostly wait, so all run at once
@@ -62,7 +62,7 @@ func TestTemporaryDirectoryLastsAsLongAsItsTest(t *testing.T) {
 }
 
 // With the kill nemesis, the bench gives our own node a data directory by default.
-func TestKillsOutOfTheBox(t *testing.T) {
+func TestKillsOutOfTheBoxInRealTime(t *testing.T) {
 	short.Skip(t, "it runs a cluster for seconds of real time")
 	t.Parallel()
 	at := t.TempDir()

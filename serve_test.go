@@ -209,7 +209,7 @@ func checkRetryWaits(t *testing.T, address string) {
 }
 
 // The bench can test a cluster that requires client certificates.
-func TestServeWithCertificates(t *testing.T) {
+func TestServeWithCertificatesInRealTime(t *testing.T) {
 	short.Skip(t, "it tests a cluster for seconds of real time")
 	t.Parallel()
 	dir := t.TempDir()

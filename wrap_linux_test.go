@@ -229,7 +229,7 @@ func TestDaemonDoesNotOutliveTheTest(t *testing.T) {
 }
 
 // The server is maelraft serve, on all addresses, and its client is maelraft attach.
-func TestWrappedClusterSurvivesFaults(t *testing.T) {
+func TestWrappedClusterSurvivesFaultsInRealTime(t *testing.T) {
 	short.Skip(t, "it takes 20 s")
 	needNamespaces(t)
 	client := script(t, fmt.Sprintf("exec %q attach 127.0.0.1:4000", self))
@@ -237,7 +237,10 @@ func TestWrappedClusterSurvivesFaults(t *testing.T) {
 		"%q serve --id {name} --peers {peers} --listen 0.0.0.0:4000 --insecure "+
 		"-- --workload g-set", client, self),
 		"-w g-set --node-count 3 --rate 20 --nemesis partition,kill,loss --time-limit 8 --seed 1")
-	if out, err := cmd.CombinedOutput(); err != nil || !strings.Contains(string(out), "Withstood") {
+	// If an election lasts until the end of the load, the result does not say "Withstood".
+	hasFaults := regexp.MustCompile(`(Withstood|Tested with) \d+ faults`)
+	out, err := cmd.CombinedOutput()
+	if err != nil || !hasFaults.Match(out) || strings.Contains(string(out), "did not resume") {
 		t.Errorf("%v\n%s", err, out)
 	}
 }

@@ -109,7 +109,7 @@ func journalOptions(t *testing.T, habit, plan string) Request {
 	return o
 }
 
-func TestFaultsOfDisks(t *testing.T) {
+func TestFaultsOfDisksInRealTime(t *testing.T) {
 	short.Skip(t, "each row runs a process for seconds")
 	t.Parallel()
 	const cut, wipe = "1s end power-cut all", "1s end wipe all"
@@ -199,7 +199,7 @@ func TestFaultsOfDisks(t *testing.T) {
 }
 
 // A node may refuse to start without its data, and need not expect EINTR from a disk.
-func TestCrashThatTheBenchMayHaveCausedHasNoVerdict(t *testing.T) {
+func TestCrashThatTheBenchMayHaveCausedHasNoVerdictInRealTime(t *testing.T) {
 	short.Skip(t, "it runs processes for seconds")
 	if err := disk.CanWatch(); err != nil {
 		t.Skip(err)

@@ -70,7 +70,7 @@ func TestFaultsOnToys(t *testing.T) {
 }
 
 // Kills and pauses also work on real processes. The other tests run nodes as goroutines.
-func TestKilledProcesses(t *testing.T) {
+func TestKilledProcessesInRealTime(t *testing.T) {
 	short.Skip(t, "it runs for three seconds of real time")
 	t.Parallel()
 	o := toyOptions(t, 3)
