@@ -5,7 +5,6 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"hash/crc32"
 	"maps"
 	"slices"
 
@@ -81,19 +80,6 @@ func (s state) join(t state) state {
 	return s
 }
 
-// location is the position of an encoded entry in the file. Its checksum ensures that compaction
-// copies the entry to the next file as it was written.
-type location struct {
-	offset    int64
-	size, sum uint32
-	term      raft.Term
-}
-
-// newLocation returns the location of an entry at an offset. The caller sets the term.
-func newLocation(offset int64, entry []byte) location {
-	return location{offset: offset, size: uint32(len(entry)), sum: crc32.Checksum(entry, castagnoli)}
-}
-
 func (c *composer) start(id Identity) {
 	at := c.begin()
 	c.buffer = append(c.buffer, byte(kindStart))
@@ -115,9 +101,25 @@ func (c *composer) snapshot(s raft.Snapshot, piece []byte) {
 	c.end(at)
 }
 
-// batch adds a record with as many of n entries as fit, and returns their locations in the file.
-// The function entry appends the i-th one.
-func (c *composer) batch(s state, first raft.Index, n int, entry func(to []byte, i int) ([]byte, error)) ([]location, error) {
+// batch adds a record with as many of the entries as fit, and returns the others.
+func (c *composer) batch(s state, entries []raft.Entry) (rest []raft.Entry, err error) {
+	at := c.beginBatch(s)
+	var first raft.Index
+	if len(entries) > 0 {
+		first = entries[0].Index
+	}
+	c.buffer = binary.AppendUvarint(c.buffer, uint64(first))
+	for rest = entries; len(rest) > 0 && len(c.buffer)-at < chunk; rest = rest[1:] {
+		if c.buffer, err = appendEntry(c.buffer, rest[0]); err != nil {
+			return nil, err
+		}
+	}
+	c.end(at)
+	return rest, nil
+}
+
+// beginBatch is begin for a batch record, and adds the state.
+func (c *composer) beginBatch(s state) int {
 	at := c.begin()
 	c.buffer = append(c.buffer, byte(kindBatch))
 	c.buffer = binary.AppendUvarint(c.buffer, uint64(s.Term))
@@ -125,21 +127,7 @@ func (c *composer) batch(s state, first raft.Index, n int, entry func(to []byte,
 	c.buffer = binary.AppendUvarint(c.buffer, s.run)
 	c.buffer = appendFlag(c.buffer, s.leaseFree)
 	c.buffer = binary.AppendUvarint(c.buffer, uint64(s.commit))
-	c.buffer = binary.AppendUvarint(c.buffer, uint64(first))
-	var locations []location
-	for i := 0; i < n && len(c.buffer)-at < chunk; i++ {
-		from := len(c.buffer)
-		var err error
-		if c.buffer, err = entry(c.buffer, i); err != nil {
-			return nil, err
-		}
-		locations = append(locations, newLocation(c.base+int64(from), c.buffer[from:]))
-	}
-	if len(c.buffer)-at > maxBody {
-		return nil, errors.New("wal: an entry is too large")
-	}
-	c.end(at)
-	return locations, nil
+	return at
 }
 
 // complete adds the record that ends the head of a file.
@@ -161,7 +149,7 @@ func appendEntry(to []byte, e raft.Entry) ([]byte, error) {
 		}
 	}
 	to = appendRequest(binary.AppendUvarint(to, uint64(e.Term)), request)
-	if len(text) > maxBody {
+	if len(text) > maxBody-2*chunk { // other entries may precede it in its record
 		return to, errors.New("wal: a command is too large")
 	}
 	return append(binary.AppendUvarint(to, uint64(len(text))), text...), nil
@@ -210,14 +198,11 @@ func appendText(to []byte, s string) []byte {
 
 // parser decodes the body of a record. It sets bad if the body is too short.
 type parser struct {
-	all, rest []byte
-	bad       bool
+	rest []byte
+	bad  bool
 }
 
-func newParser(body []byte) *parser { return &parser{all: body, rest: body} }
-
-// at returns the number of bytes consumed.
-func (p *parser) at() int { return len(p.all) - len(p.rest) }
+func newParser(body []byte) *parser { return &parser{rest: body} }
 
 func (p *parser) uvarint() uint64 {
 	v, n := binary.Uvarint(p.rest)

@@ -78,13 +78,13 @@ func downgradeBody(body []byte, version byte) []byte {
 	case kindStart:
 		if version == format2 { // a run instead of the voters
 			_, _, _ = p.uvarint(), p.text(), p.text()
-			return appendText(slices.Clone(body[:p.at()]), "run")
+			return appendText(slices.Clone(body[:len(body)-len(p.rest)]), "run")
 		}
 	case kindBatch: // without the fields that the version lacks
 		p.state(version)
 		all := newParser(body[1:])
 		all.state(formatVersion)
-		return slices.Concat(body[:p.at()], all.rest)
+		return slices.Concat(body[:len(body)-len(p.rest)], all.rest)
 	}
 	return body
 }

@@ -68,7 +68,7 @@ func fileOf(generation uint64, bodies ...string) (content []byte) {
 // only returns a directory with a first generation.
 func only(content []byte) map[string][]byte { return map[string][]byte{wal.NameOf(1): content} }
 
-// torn marks a body to which logOf and logAfter give a wrong checksum.
+// torn marks the start of a body that logOf and logAfter replace by zeros.
 const torn = "torn"
 
 // logOf returns a directory whose log has these records after an empty head.
@@ -78,7 +78,7 @@ func logOf(bodies ...string) map[string][]byte { return logAfter(nil, bodies...)
 func logAfter(snapshot []string, bodies ...string) map[string][]byte {
 	head := slices.Concat([]string{start, seal, seal}, snapshot, []string{batch{}.body(), complete})
 	content := fileOf(1, append(head, bodies...)...)
-	return only(bytes.ReplaceAll(content, []byte(torn), []byte("TORN")))
+	return only(bytes.ReplaceAll(content, []byte(torn), make([]byte, len(torn))))
 }
 
 func TestRecordsAreWrittenAsSpecified(t *testing.T) {
@@ -88,8 +88,13 @@ func TestRecordsAreWrittenAsSpecified(t *testing.T) {
 	config := &raft.Configuration{Index: 1, Voters: []raft.NodeID{"n1"}}
 	must(t, s.Write(update{Entries: []raft.Entry{{Index: 1, Term: 1, Config: config}}}), s.Close())
 	content := fs.Left()[0][logsIn(fs)[0]][:s.Size()]
-	if got := string(content[slices.Max(wal.Records(content))+32:]); got != configEntry(onlyN1) {
+	starts := wal.Records(content)
+	entry, mark := starts[len(starts)-2], starts[len(starts)-1]
+	if got := string(content[entry+32 : mark]); got != configEntry(onlyN1) {
 		t.Errorf("wrote %q, want %q", got, configEntry(onlyN1))
+	}
+	if got := string(content[mark+32:]); got != (batch{}).body() {
+		t.Errorf("the end mark is %q", got)
 	}
 }
 
@@ -199,7 +204,7 @@ func TestStateAfterATornWrite(t *testing.T) {
 // The search after a torn write reads 64 KiB at a time, and finds a record across that boundary.
 func TestVoteAfterALongTornWrite(t *testing.T) {
 	for length := 64<<10 - 40; length < 64<<10-32; length++ {
-		fs := simfs.New(logOf(strings.Repeat("x", length)+torn, batch{term: 3}.body()))
+		fs := simfs.New(logOf(torn+strings.Repeat("x", length), batch{term: 3}.body()))
 		if _, got, err := open(fs, io.Discard); err != nil || got.Term != 3 {
 			t.Errorf("after %d bytes: term %d, %v", length, got.Term, err)
 		}

@@ -3,7 +3,6 @@ package wal
 import (
 	"errors"
 	"fmt"
-	"hash/crc32"
 	"slices"
 	"strconv"
 	"strings"
@@ -73,19 +72,19 @@ type head struct {
 	identity Identity
 	snapshot raft.Snapshot
 	state    state
-	kept     []location // entries to copy from the current file
 	entries  []raft.Entry
 }
 
 // compact writes an update with a snapshot as a new generation, without the entries that the
 // snapshot covers.
 func (s *Storage) compact(c raft.Update) error {
-	b := head{s.Identity, *c.Snapshot, s.state.with(c), s.retainedAfter(*c.Snapshot), c.Entries}
+	kept := s.retainedAfter(*c.Snapshot)
+	if len(c.Entries) > 0 {
+		kept = kept[:c.Entries[0].Index-c.Snapshot.Index-1]
+	}
+	b := head{s.Identity, *c.Snapshot, s.state.with(c), slices.Concat(kept, c.Entries)}
 	if s.recordsVoters(c) {
 		b.identity.Voters = c.Members
-	}
-	if len(c.Entries) > 0 {
-		b.kept = b.kept[:c.Entries[0].Index-c.Snapshot.Index-1]
 	}
 	return s.next(b)
 }
@@ -96,14 +95,14 @@ func (s *Storage) recordsVoters(c raft.Update) bool {
 	return len(s.Identity.Voters) == 0 && len(c.Members) > 0
 }
 
-// retainedAfter returns the locations of the entries that remain valid after a snapshot.
-func (s *Storage) retainedAfter(snapshot raft.Snapshot) []location {
+// retainedAfter returns the entries that remain valid after a snapshot.
+func (s *Storage) retainedAfter(snapshot raft.Snapshot) []raft.Entry {
 	i := int(snapshot.Index - s.snapshot.Index)
 	switch {
 	case i == 0 && snapshot.Term == s.snapshot.Term:
-		return s.locations
-	case i >= 1 && i <= len(s.locations) && s.locations[i-1].term == snapshot.Term:
-		return s.locations[i:]
+		return s.entries
+	case i >= 1 && i <= len(s.entries) && s.entries[i-1].Term == snapshot.Term:
+		return s.entries[i:]
 	}
 	return nil
 }
@@ -120,9 +119,8 @@ func (s *Storage) next(b head) error {
 	if d == nil {
 		d, err = s.newDraft(nameOf(s.generation+1)+suffix, s.generation+1, b.identity, b.snapshot)
 	}
-	var locations []location
 	if err == nil {
-		locations, err = s.finish(d, b)
+		err = d.finish(b)
 	}
 	name := nameOf(s.generation + 1)
 	if err == nil {
@@ -130,7 +128,7 @@ func (s *Storage) next(b head) error {
 	}
 	if err != nil {
 		s.giveUp(d, spooled, err)
-		if errors.Is(err, raft.ErrFull) {
+		if isHarmless(err) {
 			return withPath(s.FS.Path(name), err)
 		}
 		return s.failAt(name, err)
@@ -143,9 +141,9 @@ func (s *Storage) next(b head) error {
 	if err := s.FS.SyncDir(); err != nil {
 		return s.fail(err)
 	}
-	s.size, s.synced, s.noRewriteBefore = d.to.base, d.to.base, 0
+	s.size, s.synced, s.noRewriteBefore, s.scrubbed = d.to.base, d.to.base, 0, nil
 	s.Identity, s.state = b.identity, b.state
-	s.resetIndex(b.snapshot, d.pieces, locations)
+	s.resetIndex(b.snapshot, d.pieces, b.entries)
 	s.discard(s.stage.follow(s.generation, b.identity, b.snapshot.Index))
 	if old != nil {
 		// If a power cut brought the old file back, it would hide a loss of the new one.
@@ -157,51 +155,25 @@ func (s *Storage) next(b head) error {
 	return nil
 }
 
+// isHarmless reports whether the storage can go on with its file after this error of a new one.
+func isHarmless(err error) bool {
+	return errors.Is(err, raft.ErrFull) || errors.Is(err, errUnreadable)
+}
+
 // finish writes the rest of a generation's head, and syncs the file.
-func (s *Storage) finish(d *draft, b head) ([]location, error) {
-	locations, err := s.copyEntries(d, b)
-	if err != nil {
-		return nil, err
+func (d *draft) finish(b head) error {
+	rest, err := d.to.batch(b.state, b.entries)
+	for len(rest) > 0 && err == nil {
+		if err = d.flush(); err == nil {
+			rest, err = d.to.batch(b.state, rest)
+		}
 	}
-	fresh, err := s.compose(&d.to, b.state, b.entries)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	d.to.complete()
 	if err := d.flush(); err != nil {
-		return nil, err
+		return err
 	}
-	return append(locations, fresh...), d.file.Sync()
-}
-
-// copyEntries copies the retained entries from the current file, byte for byte.
-func (s *Storage) copyEntries(d *draft, b head) ([]location, error) {
-	var locations []location
-	for kept := b.kept; len(kept) > 0; {
-		first := b.snapshot.Index + 1 + raft.Index(len(locations))
-		part, err := d.to.batch(b.state, first, len(kept), func(buffer []byte, i int) ([]byte, error) {
-			at := len(buffer)
-			buffer = append(buffer, make([]byte, kept[i].size)...)
-			if _, err := s.file.ReadAt(buffer[at:], kept[i].offset); err != nil {
-				return buffer, fmt.Errorf("%s: %w", s.path(), withoutPath(err))
-			}
-			if crc32.Checksum(buffer[at:], castagnoli) != kept[i].sum {
-				return buffer, fmt.Errorf(
-					"%s is damaged: the entry at byte %d has a wrong checksum",
-					s.path(), kept[i].offset)
-			}
-			return buffer, nil
-		})
-		if err != nil {
-			return nil, err
-		}
-		for i := range part {
-			part[i].term = kept[i].term
-		}
-		locations, kept = append(locations, part...), kept[len(part):]
-		if err := d.flush(); err != nil {
-			return nil, err
-		}
-	}
-	return locations, nil
+	return d.file.Sync()
 }

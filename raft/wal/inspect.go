@@ -123,7 +123,7 @@ func ReadStored(o Options, use func(raft.Saved) error) error {
 		return err
 	}
 	if c.torn != "" {
-		o.Log.Warn("LEFT OUT A TORN END: the last batch of the log is incomplete or damaged",
+		o.Log.Warn("LEFT OUT A TORN END: the last batch of the log is incomplete",
 			"file", o.FS.Path(nameOf(files.newest())), "from byte", c.end, "because", c.torn,
 			"last entry kept", c.last())
 	}
@@ -188,7 +188,7 @@ func (c *contents) describeChecksums(out io.Writer, err error, inUse bool) {
 	case inUse:
 		fmt.Fprintf(out, "checksums   good up to byte %d; the rest is being written, or torn (%s)\n", c.end, c.torn)
 	default:
-		fmt.Fprintf(out, "checksums   good up to byte %d; the rest is incomplete or damaged (%s); "+
+		fmt.Fprintf(out, "checksums   good up to byte %d; the rest is incomplete (%s); "+
 			"a node that starts cuts it off\n", c.end, c.torn)
 	}
 }

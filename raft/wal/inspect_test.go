@@ -94,7 +94,7 @@ func TestInspectBesideANode(t *testing.T) {
 	}
 	inspect(t, &viewOnly{of: of}, "in use      by a running node", "the rest is being written, or torn")
 	_ = s.Close()
-	inspect(t, &viewOnly{of: of}, "the rest is incomplete or damaged")
+	inspect(t, &viewOnly{of: of}, "the rest is incomplete")
 
 	path := filepath.Join(t.TempDir(), "data")
 	dir, err := wal.Dir(path)
@@ -263,7 +263,7 @@ func TestInspectLines(t *testing.T) {
 
 func damagedInTheMiddle(t *testing.T) map[string][]byte {
 	image, name := histories()["no snapshot"].closed(t)
-	return only(flipped(image[name], -7))
+	return only(flipped(image[name], -11))
 }
 
 // Without a running node, a record that is intact only at the second reading is a disk fault.

@@ -105,7 +105,8 @@ func TestMigrationSurvivesFaults(t *testing.T) {
 func TestMigrationOfATornOrDamagedLog(t *testing.T) {
 	forEachOldFormat(t, func(t *testing.T, image map[string][]byte, want raft.Saved) {
 		content := image[wal.NameOf(4)]
-		content[bytes.LastIndex(content, []byte("MRL"))-1] ^= 1 // the first copy of the last vote
+		lastCopy := bytes.LastIndex(content, []byte("MRL"))
+		content[bytes.LastIndex(content[:lastCopy], []byte("MRL"))] = 0 // of the last vote
 		crashWhileOpening(t, image, want, 0)
 
 		content[bytes.Index(content, []byte("command 24"))] ^= 1

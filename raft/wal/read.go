@@ -22,14 +22,13 @@ const (
 // contents is the result of replaying a file.
 type contents struct {
 	layout
-	identity  Identity
-	runName   string // only in format 2
-	saved     raft.Saved
-	pieces    pieces     // of the snapshot's state
-	locations []location // of saved.Entries
-	records   int
-	hasBatch  bool // which follows the whole snapshot
-	complete  bool // the head has been read completely
+	identity Identity
+	runName  string // only in format 2
+	saved    raft.Saved
+	pieces   pieces // of the snapshot's state
+	records  int
+	hasBatch bool // which follows the whole snapshot
+	complete bool // the head has been read completely
 	// end is the end of the intact records, and size the length of the file. torn says why the
 	// bytes in between are not a record; it is empty if they are preallocated zeros.
 	end, size int64
@@ -115,7 +114,7 @@ func (c *contents) readRest(f View, path string, log *slog.Logger) (err error) {
 // accept replays the record that follows those read so far.
 func (c *contents) accept(h header, body []byte, path string) error {
 	inHead := !c.complete
-	if err := c.replayRecord(body, c.end+c.headerSize()); err != nil {
+	if err := c.replayRecord(body); err != nil {
 		return &DamageError{path, c.end, "the checksums are correct, but " + err.Error()}
 	}
 	c.proven = max(c.proven, min(h.synced, c.end))
@@ -133,7 +132,6 @@ func (c *contents) accept(h header, body []byte, path string) error {
 // classifyTail decides why no valid record follows the last one: the end of the file, a torn write
 // (it sets c.torn), or corruption (it returns a *DamageError).
 func (c *contents) classifyTail(f View, path string, why error) error {
-	moved := movedError{}
 	switch {
 	case errors.As(why, &readFailure{}):
 		return fmt.Errorf("wal: %s at byte %d: %w", path, c.end, why)
@@ -146,7 +144,7 @@ func (c *contents) classifyTail(f View, path string, why error) error {
 		return &DamageError{path, c.end, why.Error()}
 	case errors.Is(why, io.EOF):
 		return nil
-	case errors.As(why, &moved):
+	case errors.As(why, &movedError{}):
 		return &DamageError{path, c.end, why.Error()}
 	}
 	if isPadding, err := onlyZeros(f, c.end, c.size); err != nil {
@@ -154,8 +152,21 @@ func (c *contents) classifyTail(f View, path string, why error) error {
 	} else if isPadding {
 		return nil
 	}
-	// This is not a torn write if a later record declares this offset durable, or has been moved.
 	c.torn = why.Error()
+	if err := c.searchAfterTear(f, path); err != nil {
+		return err
+	}
+	if mayBeTorn, err := c.mayBeTorn(f); err != nil {
+		return withPath(path, err)
+	} else if !mayBeTorn && c.end >= c.sealed { // otherwise checkSealed has the better evidence
+		return &DamageError{path, c.end, c.torn + ", and a torn write would have left zeros"}
+	}
+	return nil
+}
+
+// searchAfterTear rescues the state from the intact records after a bad one. It returns a
+// *DamageError if one of them declares the bad one durable, or has been moved.
+func (c *contents) searchAfterTear(f View, path string) error {
 	proof := int64(-1)
 	err := search(f, c.size, c.layout, c.end+1, func(offset int64, h header, body []byte) bool {
 		if h.synced > c.end {
@@ -170,7 +181,7 @@ func (c *contents) classifyTail(f View, path string, why error) error {
 		}
 		return true
 	})
-	if errors.As(err, &moved) {
+	if errors.As(err, &movedError{}) {
 		return &DamageError{path, c.end, fmt.Sprintf("%s, and %s", c.torn, err)}
 	}
 	if err != nil {
@@ -199,8 +210,7 @@ func (c *contents) last() raft.Index {
 	return c.saved.Snapshot.Index + raft.Index(len(c.saved.Entries))
 }
 
-// replayRecord replays a record whose body starts at an offset.
-func (c *contents) replayRecord(body []byte, offset int64) error {
+func (c *contents) replayRecord(body []byte) error {
 	p := newParser(body)
 	k := p.kind()
 	isMisplacedStart := (k == kindStart) != (c.records == 0)
@@ -225,7 +235,7 @@ func (c *contents) replayRecord(body []byte, offset int64) error {
 	case kindComplete:
 		c.complete = true
 	case kindBatch:
-		return c.replayBatch(p, offset)
+		return c.replayBatch(p)
 	default:
 		return fmt.Errorf("a record of kind %d is unknown", k)
 	}
@@ -245,7 +255,7 @@ func (c *contents) locateState(f View, path string) {
 }
 
 // replayBatch replays a batch record. Its entries replace the log from the first one's index on.
-func (c *contents) replayBatch(p *parser, offset int64) error {
+func (c *contents) replayBatch(p *parser) error {
 	s := p.state(c.version)
 	first := raft.Index(p.uvarint())
 	if p.bad {
@@ -260,16 +270,13 @@ func (c *contents) replayBatch(p *parser, offset int64) error {
 		return fmt.Errorf("entry %d does not follow entry %d", first, c.last())
 	}
 	keep := first - c.saved.Snapshot.Index - 1
-	c.saved.Entries, c.locations = c.saved.Entries[:keep], c.locations[:keep]
+	c.saved.Entries = c.saved.Entries[:keep]
 	for index := first; len(p.rest) > 0; index++ {
-		from := p.at()
 		e, err := parseEntry(p, index)
 		if err != nil {
 			return err
 		}
-		at := newLocation(offset+int64(from), p.all[from:p.at()])
-		at.term = e.Term
-		c.saved.Entries, c.locations = append(c.saved.Entries, e), append(c.locations, at)
+		c.saved.Entries = append(c.saved.Entries, e)
 	}
 	return nil
 }

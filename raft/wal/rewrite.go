@@ -1,10 +1,6 @@
 package wal
 
-import (
-	"errors"
-
-	"maelraft/raft"
-)
+import "maelraft/raft"
 
 const (
 	// defaultSlack is how many obsolete bytes a file may have before a rewrite is worthwhile.
@@ -17,21 +13,29 @@ const (
 )
 
 // resetIndex resets the in-memory index to the snapshot and the entries of a file.
-func (s *Storage) resetIndex(snapshot raft.Snapshot, state pieces, locations []location) {
+func (s *Storage) resetIndex(snapshot raft.Snapshot, state pieces, entries []raft.Entry) {
 	s.snapshot = raft.Snapshot{Index: snapshot.Index, Term: snapshot.Term, Config: snapshot.Config}
-	s.pieces, s.locations, s.live = state, nil, state.size()
-	s.replace(0, locations)
+	s.pieces, s.entries, s.live = state, nil, state.size()
+	s.replace(0, entries)
 }
 
-// replace keeps the locations of the first keep entries, and appends new ones.
-func (s *Storage) replace(keep int, locations []location) {
-	for _, p := range s.locations[keep:] {
-		s.live -= int64(p.size)
+// replace keeps the first keep entries, and appends new ones.
+func (s *Storage) replace(keep int, entries []raft.Entry) {
+	s.live += bytesOf(entries) - bytesOf(s.entries[keep:])
+	s.entries = append(s.entries[:keep], entries...)
+}
+
+// bytesOf estimates the space that entries take in a file.
+func bytesOf(entries []raft.Entry) (sum int64) {
+	const numbers = 4 // a term, a sequence number and two lengths take at least a byte each
+	for i := range entries {
+		e := &entries[i]
+		sum += int64(numbers + len(e.Request.Node) + len(e.Command))
+		if e.Config != nil {
+			sum += int64(len(appendConfiguration(nil, e.Config)))
+		}
 	}
-	for _, p := range locations {
-		s.live += int64(p.size)
-	}
-	s.locations = append(s.locations[:keep], locations...)
+	return sum
 }
 
 // rewrite writes an update as part of a new generation if most of the current file is obsolete, and
@@ -44,7 +48,7 @@ func (s *Storage) rewrite(c raft.Update) (done bool, err error) {
 		return false, nil // the spool would have to be copied, and is about to replace the file
 	}
 	err = s.renew(c)
-	if errors.Is(err, raft.ErrFull) { // the update alone may still fit
+	if isHarmless(err) { // the update alone may still be written
 		s.noRewriteBefore = s.size + s.Slack
 		return false, nil
 	}

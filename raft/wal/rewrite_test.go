@@ -108,36 +108,22 @@ func TestNoSpaceToRewrite(t *testing.T) {
 	}
 }
 
-// TestCorruptionIsNotCopied: data that was corrupted on disk does not reach the next generation
-// with a fresh checksum.
+// A new generation takes its entries from memory. If the old snapshot cannot be read, the storage
+// keeps its file, and Scrub reports the damage.
 func TestCorruptionIsNotCopied(t *testing.T) {
-	for name, c := range map[string]struct {
-		what  string
-		again func(*wal.Storage) error
-	}{
-		"an entry when there is a snapshot": {"command 24", func(s *wal.Storage) error { return s.Write(update{Snapshot: snapshot(21, 4)}) }},
-		"an entry in a rewrite":             {"command 24", writeManyVotes},
-		"the snapshot":                      {"state at 20", writeManyVotes},
-	} {
-		t.Run(name, func(t *testing.T) {
-			image := whole(t)
-			fs := simfs.New(image)
-			s, _, err := openWith(fs, io.Discard, tight)
-			if err != nil {
-				t.Fatal(err)
-			}
-			at := strings.LastIndex(string(image[wal.NameOf(4)]), c.what)
-			fs.Flip(wal.NameOf(4), 8*(at+len(c.what)-1)+1)
-			if err := c.again(s); err == nil {
-				t.Error("the corruption was not detected")
-			}
-			if s.Sync() == nil {
-				t.Error("Sync succeeded after the corruption was detected")
-			}
-			if fs.Size(wal.NameOf(5)) > 0 {
-				t.Error("there is a next generation")
-			}
-		})
+	for what, isRepaired := range map[string]bool{"command 24": true, "state at 20": false} {
+		image := whole(t)
+		fs := simfs.New(image)
+		s, want, err := openWith(fs, io.Discard, tight)
+		must(t, err)
+		fs.Flip(wal.NameOf(4), 8*strings.LastIndex(string(image[wal.NameOf(4)]), what))
+		must(t, writeManyVotes(s), s.Sync())
+		if err := s.Scrub()(); (err == nil) != isRepaired {
+			t.Errorf("%s: Scrub returns %v", what, err)
+		}
+		must(t, s.Write(update{Snapshot: &want.Snapshot}), s.Scrub()())
+		want.HardState = *hard(99, "n1")
+		wantDurable(t, fs, want)
 	}
 }
 

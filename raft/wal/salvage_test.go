@@ -112,11 +112,11 @@ func TestSalvageReport(t *testing.T) {
 		want  []string
 	}{
 		"no damage": {image, []string{"up to entry 12 of term 1", "dropped  nothing"}},
-		"middle": {map[string][]byte{file: flipped(log, -7)}, []string{
+		"middle": {map[string][]byte{file: flipped(log, -11)}, []string{
 			"damage   " + file + " at byte",
 			"up to entry 8 of term 1", "after 6 are not known", "entries 9 to 12, and any later",
 		}},
-		"end": {map[string][]byte{file: log[:starts[len(starts)-7]+9]}, []string{
+		"end": {map[string][]byte{file: log[:starts[len(starts)-11]+9]}, []string{
 			"up to entry 8", "any entries after 8; how many there were cannot be known",
 		}},
 		"seals": {map[string][]byte{file: flipped(flipped(log, 1), 2)}, []string{
@@ -124,7 +124,7 @@ func TestSalvageReport(t *testing.T) {
 		}},
 		"just after the snapshot": {map[string][]byte{file: log[:starts[4]]}, []string{"entry 3 "}},
 		"snapshot, and an older generation": {
-			map[string][]byte{file: flipped(log, 3), first: flipped(older[first], -7)},
+			map[string][]byte{file: flipped(log, 3), first: flipped(older[first], -11)},
 			[]string{"up to entry 8 of term 1, from " + first, "entries 9 to 12"},
 		},
 		"identity, and an older generation": {
@@ -152,7 +152,7 @@ func TestSalvageReport(t *testing.T) {
 func TestInspectShowsWhatCanBeSalvaged(t *testing.T) {
 	image, file := histories()["snapshot"].closed(t)
 	for record, want := range map[int]string{
-		-7: "salvage     up to entry 8 of term 1", 3: "salvage     nothing can be rescued",
+		-11: "salvage     up to entry 8 of term 1", 3: "salvage     nothing can be rescued",
 	} {
 		var out strings.Builder
 		files := map[string][]byte{file: flipped(image[file], record), wal.NameOf(1): {}}

@@ -116,7 +116,9 @@ func TestCommitAfterTornWrite(t *testing.T) {
 	}
 	fs.Reopen()
 	inspect(t, fs, "commit      4 or later")
-	fs.Flip(wal.NameOf(1), 8*int(torn))
+	image := fs.Left()[0]
+	image[wal.NameOf(1)][torn] = 0
+	fs = simfs.New(image)
 	var logs bytes.Buffer
 	saved, err := wal.Read(wal.Options{
 		FS: fs, Identity: me, Log: slog.New(slog.NewTextHandler(&logs, nil)),

@@ -15,7 +15,7 @@ import (
 // settle makes the contents of the newest generation durable, and continues from them.
 func (s *Storage) settle(c *contents, found files) error {
 	if c.torn != "" {
-		s.Log.Warn("CUT OFF A TORN END: the last batch of the log is incomplete or damaged",
+		s.Log.Warn("CUT OFF A TORN END: the last batch of the log is incomplete",
 			"file", s.path(), "from byte", c.end, "bytes dropped", c.size-c.end, "because", c.torn,
 			"last entry kept", c.last(), "term", c.rescued.Term, "vote", c.rescued.VotedFor)
 	}
@@ -39,7 +39,7 @@ func (s *Storage) settle(c *contents, found files) error {
 			return withPath(s.path(), err)
 		}
 	}
-	s.resetIndex(c.saved.Snapshot, c.pieces, c.locations)
+	s.resetIndex(c.saved.Snapshot, c.pieces, c.saved.Entries)
 	s.stage.follow(s.generation, c.identity, c.saved.Snapshot.Index)
 	if c.rescued == s.state {
 		return nil

@@ -32,8 +32,8 @@ type Options struct {
 	Convert func(*Format2) error
 }
 
-// Storage is a driver.Storage in a directory. Only Stage and Spool may be called concurrently with
-// other methods.
+// Storage is a driver.Storage in a directory. Only Stage, Spool and the result of Scrub may be
+// called concurrently with other methods.
 type Storage struct {
 	Options
 	lock io.Closer
@@ -48,9 +48,13 @@ type Storage struct {
 	state      state
 	snapshot   raft.Snapshot // without its state
 	pieces     pieces        // of that state
-	locations  []location    // of the entries after the snapshot
 	live       int64         // bytes of the snapshot and of the entries
-	// noRewriteBefore is the file size at which to retry a rewrite that failed for lack of space.
+	// entries are those after the snapshot, and share their commands with the node's log. A new
+	// generation takes them from here, so damage in the old file does not matter.
+	entries []raft.Entry
+	// scrubbed is the offset at which Scrub continues. Each generation has its own variable.
+	scrubbed *int64
+	// noRewriteBefore is the file size at which to retry a rewrite that has failed.
 	noRewriteBefore int64
 	buffer          []byte
 	stage           stage
@@ -98,14 +102,14 @@ func (s *Storage) Write(c raft.Update) error {
 	}
 	next := s.state.with(c)
 	to := &composer{generation: s.generation, base: s.size, synced: s.synced, buffer: s.buffer[:0]}
-	locations, err := s.compose(to, next, c.Entries)
-	if err != nil {
-		return err
-	}
-	if c.HardState != nil || c.Lives > 0 || c.LeaseFree != nil { // in case the first copy is torn
-		if _, err := to.batch(next, 0, 0, nil); err != nil {
+	isPromise := c.HardState != nil || c.Lives > 0 || c.LeaseFree != nil
+	for rest := c.Entries; len(rest) > 0 || len(to.buffer) == 0; {
+		start := len(to.buffer)
+		var err error
+		if rest, err = to.batch(next, rest); err != nil {
 			return err
 		}
+		to.markEnd(start, next, isPromise) // a promise is written twice, in case one copy is torn
 	}
 	if err := s.append(to.buffer); err != nil {
 		return err
@@ -116,14 +120,14 @@ func (s *Storage) Write(c raft.Update) error {
 	}
 	s.state = next
 	if len(c.Entries) > 0 {
-		s.replace(int(c.Entries[0].Index-s.snapshot.Index-1), locations)
+		s.replace(int(c.Entries[0].Index-s.snapshot.Index-1), c.Entries)
 	}
 	return nil
 }
 
 // check refuses an update that does not fit the stored log.
 func (s *Storage) check(c raft.Update) error {
-	base, last := s.snapshot.Index, s.snapshot.Index+raft.Index(len(s.locations))
+	base, last := s.snapshot.Index, s.snapshot.Index+raft.Index(len(s.entries))
 	if c.Snapshot != nil {
 		if c.Snapshot.Index < base || c.Snapshot.Index == 0 {
 			return fmt.Errorf("wal: a snapshot at index %d cannot replace one at index %d",
@@ -144,26 +148,6 @@ func (s *Storage) check(c raft.Update) error {
 	return nil
 }
 
-// compose encodes a state and entries in as many batch records as necessary.
-func (s *Storage) compose(to *composer, st state, entries []raft.Entry) ([]location, error) {
-	var locations []location
-	for first := true; first || len(entries) > 0; first = false {
-		var index raft.Index
-		if len(entries) > 0 {
-			index = entries[0].Index
-		}
-		part, err := to.batch(st, index, len(entries), func(b []byte, i int) ([]byte, error) { return appendEntry(b, entries[i]) })
-		if err != nil {
-			return nil, err
-		}
-		for i := range part {
-			part[i].term = entries[i].Term
-		}
-		locations, entries = append(locations, part...), entries[len(part):]
-	}
-	return locations, nil
-}
-
 // append writes at the end of the file, and updates a seal. If the disk is full, it truncates the
 // partial write, discards the staged draft if there is one, and then retries.
 func (s *Storage) append(b []byte) error {
@@ -178,7 +162,8 @@ func (s *Storage) append(b []byte) error {
 	if !errors.Is(err, raft.ErrFull) {
 		return s.fail(err)
 	}
-	if cut := s.file.Truncate(s.size); cut != nil {
+	// Without the sync, a crash could leave a mix of this write and the next, and no zeros.
+	if cut := errors.Join(s.file.Truncate(s.size), s.syncFile()); cut != nil {
 		return s.fail(cut)
 	}
 	if d := s.stage.take(); d != nil {

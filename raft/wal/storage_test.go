@@ -18,8 +18,9 @@ func TestChangedStateIsWrittenTwice(t *testing.T) {
 		fs, s := h.run(t, 1)
 		firstCopy := int(s.Size())
 		must(t, s.Write(u), s.Sync())
-		fs.Flip(wal.NameOf(1), 8*firstCopy)
-		wantDurable(t, fs, h.states()[2])
+		image := fs.Left()[0]
+		image[wal.NameOf(1)][firstCopy] = 0
+		wantDurable(t, simfs.New(image), h.states()[2])
 	}
 }
 

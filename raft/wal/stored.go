@@ -36,6 +36,9 @@ func (p pieces) with(record int64, n int) pieces {
 	return append(p, piece{record, p.size(), p.size() + int64(n)})
 }
 
+// errUnreadable is in the error of a snapshot that cannot be read.
+var errUnreadable = errors.New("cannot be read")
+
 // stateReader reads the state of a snapshot from its records, and verifies their checksums.
 type stateReader struct {
 	file   View
@@ -85,8 +88,8 @@ func (r *stateReader) load(i int) error {
 	if err != nil {
 		r.record = nil
 		// The cause is not wrapped, so that the caller cannot mistake it for the end of the state.
-		return fmt.Errorf("wal: the snapshot at byte %d of %s cannot be read: %v",
-			p.record, r.path, err)
+		return fmt.Errorf("wal: the snapshot at byte %d of %s %w: %v",
+			p.record, r.path, errUnreadable, err)
 	}
 	r.at = i
 	return nil

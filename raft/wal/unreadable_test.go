@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 
@@ -106,7 +107,8 @@ func TestReadErrorIsNoDamage(t *testing.T) {
 	want := states[len(states)-1]
 	t.Run("new", func(t *testing.T) { failEachRead(t, nil, raft.Saved{}) })
 	t.Run("whole", func(t *testing.T) { failEachRead(t, image, want) })
-	image[wal.NameOf(4)] = flipped(image[wal.NameOf(4)], -2)
+	content := image[wal.NameOf(4)]
+	content[slices.Max(wal.Records(content))+32+1] = 0 // the term in the last vote's end mark
 	t.Run("torn", func(t *testing.T) { failEachRead(t, image, want) })
 }
 
