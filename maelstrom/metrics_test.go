@@ -150,6 +150,7 @@ func TestRefusalsAreCountedInMetrics(t *testing.T) {
 		"maelraft_rejected_requests_total 11": 0, // the series exists before its first increase
 		"maelraft_rejected_requests_total 12": 3,
 		"maelraft_dropped_lines_total":        1,
+		"maelraft_disk_repairs_total":         0,
 	}
 	if !maps.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)

@@ -2,6 +2,7 @@ package driver
 
 import (
 	"bufio"
+	"errors"
 	"io"
 	"time"
 
@@ -25,14 +26,53 @@ import (
 func (d *Driver[C, R]) Backup(
 	query C, limit time.Duration,
 ) (index raft.Index, write func(io.Writer) error, err error) {
-	b, err := d.tryBackup(query, limit)
+	read := func(done func(error)) { d.Query(query, limit, withoutResult[R](done)) }
+	return d.backUp(read, d.failed)
+}
+
+// StaleBackup is Backup for a node that has left the cluster because of its storage or a
+// [raft.ConflictError]. The state is that in the node's memory. It holds only committed commands,
+// but may lack acknowledged ones. For any other node, StaleBackup returns [ErrNoStaleBackup].
+func (d *Driver[C, R]) StaleBackup(
+	limit time.Duration,
+) (index raft.Index, write func(io.Writer) error, err error) {
+	if err := d.Err(); !errors.Is(err, ErrStorage) && !errors.As(err, new(*raft.ConflictError)) {
+		return 0, nil, ErrNoStaleBackup
+	}
+	return d.backUp(func(done func(error)) { d.betweenTasks(limit, done) }, nil)
+}
+
+// ErrNoStaleBackup means that a node still takes part in its cluster, or that its failure may have
+// left its state incomplete.
+var ErrNoStaleBackup = errors.New("driver: the node has not failed because of its storage or " +
+	"a conflict")
+
+// betweenTasks calls done with nil in the state machine's goroutine, even if the node has failed.
+// If that goroutine is not free within the limit, done gets an error.
+func (d *Driver[C, R]) betweenTasks(limit time.Duration, done func(error)) {
+	timeout := time.AfterFunc(limit, func() { done(errBlocked) })
+	d.replica.queue.add(task[C, R]{call: func() {
+		if timeout.Stop() {
+			done(nil)
+		}
+	}})
+}
+
+// barrier calls a function once: with an error, or with nil in the state machine's goroutine.
+type barrier func(done func(error))
+
+// backUp captures the state behind a barrier. That must fail once the channel is closed.
+func (d *Driver[C, R]) backUp(
+	after barrier, fails <-chan struct{},
+) (raft.Index, func(io.Writer) error, error) {
+	b, err := d.tryBackup(after)
 	if b.mustWait {
 		d.replica.captures.backups.Add(1)
 		defer d.replica.captures.backups.Add(-1)
 	}
 	for b.mustWait {
-		d.waitForTurn(b.alive)
-		b, err = d.tryBackup(query, limit)
+		d.waitForTurn(b.alive, fails)
+		b, err = d.tryBackup(after)
 	}
 	if err != nil {
 		return 0, nil, err
@@ -57,7 +97,7 @@ type backupAttempt struct {
 }
 
 // waitForTurn waits until a capture has ended, or for a moment if that is nil.
-func (d *Driver[C, R]) waitForTurn(alive *capture.State) {
+func (d *Driver[C, R]) waitForTurn(alive *capture.State, fails <-chan struct{}) {
 	var ended <-chan struct{}
 	var retry <-chan time.Time
 	if alive != nil {
@@ -70,15 +110,15 @@ func (d *Driver[C, R]) waitForTurn(alive *capture.State) {
 	case <-ended:
 	case <-retry:
 	case <-d.stopping:
-	case <-d.failed:
+	case <-fails:
 	}
 }
 
-func (d *Driver[C, R]) tryBackup(query C, limit time.Duration) (b backupAttempt, err error) {
+func (d *Driver[C, R]) tryBackup(after barrier) (b backupAttempt, err error) {
 	r, ended := d.replica, make(chan struct{})
-	d.Query(query, limit, func(_ R, queryErr error) {
+	after(func(barrierErr error) {
 		defer close(ended)
-		if err = queryErr; err != nil {
+		if err = barrierErr; err != nil {
 			return
 		}
 		// Only the state machine's goroutine reports a success, between two calls of the machine.

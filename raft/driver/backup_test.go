@@ -2,6 +2,7 @@ package driver_test
 
 import (
 	"errors"
+	"fmt"
 	"io"
 	"runtime"
 	"strings"
@@ -103,4 +104,28 @@ func TestGoexitInACaptureFailsTheBackup(t *testing.T) {
 		wantError(t, "Backup", err, driver.ErrStopped)
 		p.stop()
 	})
+}
+
+// A panic in Apply may have left half of a command in the state.
+func TestStaleBackupNeedsAnIntactState(t *testing.T) {
+	for command, want := range map[int]string{2: "1", 13: ""} {
+		inBubble(t, fmt.Sprint(command), func(t *testing.T) {
+			storage := &disk{}
+			d := start(t, options{Storage: storage})
+			applyAll(t, d, 1)
+			_, _, err := d.StaleBackup(time.Second)
+			wantError(t, "a sound node", err, driver.ErrNoStaleBackup)
+			synctest.Wait()
+			storage.failSync = command != 13
+			_, _ = inTime(t, d.Apply, command)
+			var state strings.Builder
+			_, write, err := d.StaleBackup(time.Second)
+			if err == nil {
+				err = write(&state)
+			}
+			if state.String() != want || errors.Is(err, driver.ErrNoStaleBackup) != (want == "") {
+				t.Errorf("the backup is %q, %v", &state, err)
+			}
+		})
+	}
 }

@@ -37,7 +37,7 @@
 //
 //   - Send, for each batch with messages, and Refused.
 //   - The storage's Load or LoadStored, and SpillDir, once at the start. Write and Sync for each
-//     batch with changes, and VerifyStored once a second.
+//     batch with changes, and VerifyStored and Scrub once a second. Rewrite after damage.
 //
 // These calls may run concurrently with all of the above:
 //
@@ -45,7 +45,8 @@
 //     It is called at most once, and never during another capture, so a machine may reuse one
 //     buffer. A backup and a snapshot wait for each other while commands go on. A hash belongs to
 //     one index, so commands wait with it.
-//   - The storage's Stage or Spool, for each snapshot, and the methods of spools and stored states.
+//   - The storage's Stage or Spool, for each snapshot, the methods of spools and stored states, and
+//     the function that Scrub has returned.
 //   - Codec.Encode, the log's handler and all other callbacks, also concurrently with themselves.
 //
 // # Temporary files
@@ -123,13 +124,15 @@
 //     [ErrStorage], raft.ErrFull, raft.ErrTooLarge, [ErrEncoding], [ErrUnreadable], [ErrRestore],
 //     [ErrPanic], an [EntryError] or a raft.ConflictError. Use errors.Is, not ==.
 //     (TestErrorsNameTheirCause, TestConflictFailsTheNode)
-//   - The node waits for a storage that is full. Any other storage error takes it out of the
-//     cluster until it is restarted. (TestFullDisk, TestStorageFailure)
+//   - The node waits for a storage that is full, and repairs a damaged [Scrubber] from memory. Any
+//     other storage error takes it out of the cluster until it is restarted. (TestFullDisk,
+//     TestFlippedBitLosesNothing, TestStorageFailure)
+//   - [Driver.StaleBackup] then still gives the state. (TestStaleBackupNeedsAnIntactState)
 //
 // Problems with the storage are reported.
 //
-//   - [Driver.Trouble] says whether the storage has failed, hangs, is full or takes no snapshot.
-//     The log has the start and the end of each problem once. (TestHungStorageIsReported,
+//   - [Driver.Trouble] says whether the storage has failed, hangs, is full, is damaged or takes no
+//     snapshot. The log has the start and the end of each problem once. (TestHungStorageIsReported,
 //     TestFullAndFailedStorageAreReported, TestHungSnapshotIsReported)
 //   - While the storage hangs, WaitForLeaderChange reports no leader, and Receive, Lost and Hears
 //     do not wait. (TestHungStorageIsReported, TestHungStorageDoesNotBlockTheTransport)

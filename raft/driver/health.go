@@ -12,7 +12,8 @@ import (
 // TroubleKind says what is wrong with a storage.
 type TroubleKind string
 
-// The kinds of problem, the most severe first. A node takes part in the cluster only with the last.
+// The kinds of problem, the most severe first. A node takes part in the cluster only with the last
+// two.
 const (
 	// StorageFailed lasts until the node is restarted; see [ErrStorage].
 	StorageFailed TroubleKind = "failed"
@@ -20,6 +21,8 @@ const (
 	StorageHung TroubleKind = "hung"
 	// StorageFull means that the node waits for space for its log.
 	StorageFull TroubleKind = "full"
+	// StorageDamaged lasts until the node has repaired a [Scrubber], which it must do before it stops.
+	StorageDamaged TroubleKind = "damaged"
 	// SnapshotFailed means that the last snapshot could not be stored, or that a call for a
 	// snapshot has not returned for 30 seconds. The node cannot compact its log meanwhile.
 	SnapshotFailed TroubleKind = "snapshot"
@@ -33,7 +36,9 @@ type Trouble struct {
 
 // Suspends reports whether the problem keeps the node from taking part in the cluster, whatever
 // role its Status shows.
-func (t Trouble) Suspends() bool { return t.Kind != "" && t.Kind != SnapshotFailed }
+func (t Trouble) Suspends() bool {
+	return t.Kind == StorageFailed || t.Kind == StorageHung || t.Kind == StorageFull
+}
 
 // Trouble returns the most severe problem that the storage has now. It takes no lock, and never
 // waits for the storage.
@@ -48,6 +53,9 @@ func (d *Driver[C, R]) Trouble() Trouble {
 	if err := h.full.Load(); err != nil {
 		return Trouble{StorageFull, *err}
 	}
+	if err := d.replica.repairs.damage.Load(); err != nil {
+		return Trouble{StorageDamaged, *err}
+	}
 	if err := cmp.Or(h.captures.hung(), h.transfers.hung()); err != nil {
 		return Trouble{SnapshotFailed, err}
 	}
@@ -57,7 +65,7 @@ func (d *Driver[C, R]) Trouble() Trouble {
 	return Trouble{}
 }
 
-// verifyEvery is the time between two calls of a Verifier.
+// verifyEvery is the time between two calls of a Verifier, or of a Scrubber.
 const verifyEvery = time.Second
 
 // verifyStorage fails the node if its storage has lost data. An idle node syncs nothing, and would
@@ -67,11 +75,13 @@ func (r *Replica[C, R]) verifyStorage(now time.Duration) error {
 		return nil
 	}
 	r.verifyAt = now + verifyEvery
-	verifier, ok := r.Storage.(Verifier)
-	if !ok {
-		return nil
+	var err error
+	if verifier, ok := r.Storage.(Verifier); ok {
+		err = r.health.updates.run(verifier.VerifyStored)
 	}
-	err := r.health.updates.run(verifier.VerifyStored)
+	if err == nil {
+		err = r.scrub(now)
+	}
 	if err != nil {
 		err = fmt.Errorf("%w: %w", ErrStorage, err)
 		r.fail(err)

@@ -31,6 +31,7 @@ type task[C, R any] struct {
 	checkSize bool             // see shrink.go
 	capture   *raft.Snapshot
 	offer     *raft.Snapshot // restore it
+	call      func()         // see Driver.betweenTasks
 	bytes     int
 }
 
@@ -175,6 +176,9 @@ func (r *Replica[C, R]) run(t *task[C, R], now func() time.Duration) error {
 		r.Node.Restored(now())
 	}
 	r.captureHashes()
+	if t.call != nil {
+		t.call()
+	}
 	return nil
 }
 

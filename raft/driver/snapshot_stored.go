@@ -29,6 +29,7 @@ type storedSnapshots struct {
 	spills     *capture.Spills
 	health     *health
 	background func(job)
+	unreadable func(error)     // takes the error of a chunk, whose transfer then stalls
 	stopping   <-chan struct{} // closed when a Driver begins to stop; nil without one
 
 	open      []raft.StoredState // the states that the node has been given
@@ -77,6 +78,10 @@ func (r *Replica[C, R]) attach(s *storedSnapshots) {
 	}
 	s.node = r.Node
 	r.Node.SpoolSnapshots()
+	s.unreadable = r.noteDamage
+	if _, canRepair := r.Storage.(Scrubber); !canRepair {
+		s.unreadable = func(err error) { s.failure = fmt.Errorf("%w: read: %w", ErrStorage, err) }
+	}
 	s.background = func(work job) {
 		r.inBackground(work, func() time.Duration { return 0 }) // the node's clock never goes back
 	}
@@ -194,7 +199,7 @@ func (s *storedSnapshots) read(c raft.ChunkRead) job {
 		_, err := io.ReadFull(io.NewSectionReader(c.From, int64(c.Offset), int64(c.Length)), data)
 		return func(now time.Duration) {
 			if err != nil {
-				s.failure = fmt.Errorf("%w: read: %w", ErrStorage, err)
+				s.unreadable(err)
 				return
 			}
 			s.node.ChunkRead(now, c, data)

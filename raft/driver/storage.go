@@ -35,6 +35,19 @@ type Verifier interface {
 	VerifyStored() error
 }
 
+// Scrubber is a Storage that can find damage in its data, and repair it from what is in memory. Its
+// Write of a snapshot must replace all stored data without reading it. That snapshot may have the
+// index of the stored one, and the entries after it then stay.
+type Scrubber interface {
+	// Scrub returns a function that reads the next small part of the data, and fails if that is
+	// damaged. The driver calls Scrub about once a second, after the last such function has
+	// returned. The function may run concurrently with the other methods.
+	Scrub() func() error
+	// Rewrite durably replaces all stored data. The driver calls it after damage if no snapshot with
+	// a state is stored, and otherwise writes a new snapshot.
+	Rewrite() error
+}
+
 // Stager is a Storage that can write a large snapshot in the background.
 type Stager interface {
 	// Stage writes a snapshot to where Write will need it, and may run concurrently with the other

@@ -57,8 +57,8 @@ func (d *restingFiles) Lose() (err error) {
 	return err
 }
 
-// damage harms one file, and describes what it did. After a crash, damage that is confined to the
-// last batch looks like a torn write (see package wal), so the damage then starts before that.
+// damage harms one file, and describes what it did. After a crash, a loss that is confined to the
+// last batch looks like a torn write (see package wal), so only a flip may start there.
 func (d *restingFiles) damage(h harm, rng *rand.Rand) string {
 	// Of two random files, the larger is taken, because most damage should hit the log.
 	names := slices.Sorted(maps.Keys(d.image))
@@ -68,7 +68,7 @@ func (d *restingFiles) damage(h harm, rng *rand.Rand) string {
 	}
 	text := slices.Clone(d.image[name])
 	limit := len(text)
-	if !d.clean {
+	if !d.clean && h != flip {
 		limit = min(limit, d.settled[name])
 	}
 	if h == remove || limit == 0 {

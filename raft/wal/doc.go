@@ -21,8 +21,12 @@
 //
 // Every record carries its own offset, and the length of the file that was durable when it was
 // written. That distinguishes a torn write from corruption: bytes that a later record declares
-// durable cannot have been torn, and no crash moves a record. Open truncates a torn tail and logs a
-// warning. It refuses a corrupt file, and deletes nothing.
+// durable cannot have been torn, and no crash moves a record. In the last batch, a torn write shows
+// by its zeros. Open truncates a torn tail and logs a warning. It refuses a corrupt file, and
+// deletes nothing.
+//
+// [Storage.Scrub] finds corruption while the node runs. A new generation takes its entries from
+// memory, so the next snapshot repairs it.
 //
 // Two records near the start of the file, the seals, state the durable length too, so that the
 // evidence does not vanish with the end of the file. Each batch overwrites one of them, and they
@@ -37,9 +41,9 @@
 //
 // # Limits of the guarantee
 //
-// After a crash, corruption or loss of the batch that was synced last looks like a torn write. An
-// older copy of the file is a valid log. A directory whose files were all deleted while no node ran
-// looks new.
+// After a crash, zeros in the batch that was synced last, or its loss, can look like a torn write.
+// An older copy of the file is a valid log. A directory whose files were all deleted while no node
+// ran looks new.
 //
 // Open cuts off a torn tail before it writes the term and the vote that it has recovered from that
 // tail. A second crash or a full disk in between loses them.
@@ -49,6 +53,7 @@
 //	record.go     record framing, and the search for intact records after a bad one
 //	encode.go     the bodies of records
 //	read.go       replay of a file; torn tails and corruption
+//	torn.go       what a crash can leave of the last batch
 //	seal.go       the records that state how much of a file is durable
 //	open.go       Open: finds the newest generation and checks its identity
 //	settle.go     makes the replayed data durable
@@ -59,6 +64,7 @@
 //	spool.go      the same for a state that is streamed
 //	stored.go     reading a snapshot's state from its file
 //	rewrite.go    rewriting a file that is mostly obsolete
+//	scrub.go      reading the file again while the node runs
 //	errors.go     errors, with advice for the operator
 //	fs.go         the file system interface
 //	dir.go        its implementation; system_*.go and sync_*.go are specific to the system

@@ -43,7 +43,7 @@ const maxPadding = 1 << 20
 // may leave up to 1 MiB of zeros after it. Write and FS.Create return raft.ErrFull if there is no
 // space; a failed Write may have written some of the bytes.
 //
-// A File should also be an io.WriterAt. Otherwise the seals are never updated, so that a damaged or
+// A File should also be an io.WriterAt. Otherwise the seals are never updated, so that a zeroed or
 // missing end of any length passes for a torn write, and Open copies the whole log.
 type File interface {
 	View

@@ -221,30 +221,6 @@ func TestOtherVersions(t *testing.T) {
 	}
 }
 
-// TestVoteAfterTornWrite: the second copy of the term and vote is used if the first is unreadable.
-func TestVoteAfterTornWrite(t *testing.T) {
-	image := whole(t)
-	states := model()
-	last := states[len(states)-1]
-	name := wal.NameOf(4)
-	found := 0
-	for bit := 0; bit < 8*len(image[name]); bit += short.Step() {
-		damaged := map[string][]byte{name: slices.Clone(image[name])}
-		damaged[name][bit/8] ^= 1 << (bit % 8)
-		_, saved, err := open(simfs.New(damaged), io.Discard)
-		if err != nil {
-			continue
-		}
-		found++
-		if saved.HardState != last.HardState {
-			t.Fatalf("bit %d flipped: term and vote are %+v, want %+v", bit, saved.HardState, last.HardState)
-		}
-	}
-	if found < short.Runs(100) {
-		t.Errorf("only %d flips did not lead to a refusal", found)
-	}
-}
-
 // TestRealFiles opens, on the real file system, every state that a sample of crashes can leave.
 func TestRealFiles(t *testing.T) {
 	states := model()

@@ -5,6 +5,7 @@ const (
 	DiskFailed   = "failed"
 	DiskHung     = "hung"
 	DiskFull     = "full"
+	DiskDamaged  = "damaged"
 	DiskSnapshot = "snapshot"
 )
 
@@ -16,7 +17,9 @@ type Disk struct {
 }
 
 // Suspends reports whether there is a problem that keeps the node from taking part in the cluster.
-func (d *Disk) Suspends() bool { return d != nil && d.Trouble != DiskSnapshot }
+func (d *Disk) Suspends() bool {
+	return d != nil && d.Trouble != DiskDamaged && d.Trouble != DiskSnapshot
+}
 
 // String describes the problem for an operator, in one line.
 func (d *Disk) String() string {
@@ -28,6 +31,8 @@ func (d *Disk) String() string {
 		what = "hangs"
 	case DiskFull:
 		what = "is full"
+	case DiskDamaged:
+		what = "has damaged data, so do not stop the node until it has repaired that"
 	case DiskSnapshot:
 		what = "takes no snapshot, so the log grows"
 	default: // of a later release

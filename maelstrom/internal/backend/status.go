@@ -23,6 +23,7 @@ type Status struct {
 	Remedy        string // what to do about either
 	LogLost       bool   `json:"log_lost"` // is the cause of the failure
 	Full          bool
+	DiskRepairs   uint64         `json:"disk_repairs"`
 	Disk          *Disk          // nil without a problem
 	Configuration *Configuration // nil if the node reports none
 	Transfers     []Transfer     // of snapshots

@@ -61,7 +61,8 @@ func TestLeaderWithHungDisk(t *testing.T) {
 
 func TestDiskProblemsHaveTheNamesOfTheDriver(t *testing.T) {
 	for i, kind := range []driver.TroubleKind{
-		driver.StorageFailed, driver.StorageHung, driver.StorageFull, driver.SnapshotFailed,
+		driver.StorageFailed, driver.StorageHung, driver.StorageFull, driver.StorageDamaged,
+		driver.SnapshotFailed,
 	} {
 		if diskProblems[i] != string(kind) {
 			t.Errorf("%q is not %q", diskProblems[i], kind)

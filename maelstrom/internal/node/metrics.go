@@ -26,7 +26,10 @@ var (
 		"1 for the node's role, else 0. All are 0 while its disk hangs, is full or has failed.",
 		"role")
 	diskDesc = desc("disk_trouble",
-		"1 for the problem that the disk has, else 0: failed, hung, full or snapshot.", "trouble")
+		"1 for the problem that the disk has, else 0: failed, hung, full, damaged or snapshot.",
+		"trouble")
+	repairsDesc = desc("disk_repairs_total",
+		"Times that the node has found its log file damaged, and has written it again from memory.")
 	hasLeaderDesc = desc("raft_has_leader",
 		"1 if the node leads, or the leader has reached it within an election timeout, else 0.")
 	isVoterDesc = desc("raft_is_voter",
@@ -58,7 +61,8 @@ var (
 )
 
 var diskProblems = []string{
-	backend.DiskFailed, backend.DiskHung, backend.DiskFull, backend.DiskSnapshot,
+	backend.DiskFailed, backend.DiskHung, backend.DiskFull, backend.DiskDamaged,
+	backend.DiskSnapshot,
 }
 
 // Describe implements prometheus.Collector. The set of metrics depends on the node's state.
@@ -103,6 +107,7 @@ func (n *Node) Collect(metrics chan<- prometheus.Metric) {
 	for _, problem := range diskProblems {
 		gauge(diskDesc, oneIf(s.Disk != nil && s.Disk.Trouble == problem), problem)
 	}
+	counter(repairsDesc, s.DiskRepairs)
 	if s.StateBytes != nil {
 		gauge(stateDesc, float64(*s.StateBytes))
 		gauge(limitDesc, float64(*s.StateLimit))

@@ -36,10 +36,10 @@ func (n *Node) remedy(cause error) string {
 	case isLogLost(cause):
 		advice := backend.Advice(n.cfg.CannotJoin || !n.cfg.IsDynamic())
 		return "A restart cannot bring the log back, and ends the process that may hold its last " +
-			"copy (docs/cluster/storage.md). Instead, " + advice
+			"copy, which 'backup --allow-stale' saves. Instead, " + advice
 	case errors.Is(cause, driver.ErrStorage):
-		return "Repair the disk, and restart the node. If it then finds its log damaged, it names " +
-			"the way back"
+		return "Repair the disk, and restart the node. If no other node has the data, first save " +
+			"it with 'backup --allow-stale'"
 	}
 	return "The node's log has the stack. A restart loses nothing, but if the state causes the " +
 		"panic, only a corrected program gets past it"

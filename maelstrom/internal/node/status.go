@@ -47,6 +47,8 @@ type status struct {
 	LogLost bool `json:"log_lost,omitempty"`
 	// Disk is absent unless the node's disk has a problem.
 	Disk *backend.Disk `json:"disk,omitempty"`
+	// DiskRepairs is how often this process has repaired its damaged log file.
+	DiskRepairs uint64 `json:"disk_repairs,omitempty"`
 	// SnapshotError says why the service's last snapshot has failed.
 	SnapshotError string `json:"snapshot_error,omitempty"`
 	// Transfers are the snapshots that the node sends or receives.
@@ -81,6 +83,7 @@ func (n *Node) describe(s raft.Status) status {
 		d.Hung = err.Error()
 		d.Remedy = hungRemedy
 	}
+	d.DiskRepairs = n.replica.Repairs()
 	d.Transfers = n.describeTransfers(n.replica.CatchUp().Transfers)
 	d.StateBytes, d.StateLimit = n.size.load()
 	d.AtLimit = n.size.refusesWrites()

@@ -29,6 +29,7 @@ type BackupCommand struct {
 	File         string        `arg:"" help:"File to write, or - for stdout. An existing file is replaced only by a complete backup."`
 	TLS          string        `name:"tls" help:"Directory made by the command certs, for a client certificate." placeholder:"DIR"`
 	Timeout      time.Duration `help:"Fail if the node sends nothing for this long, such as 30s or 5m. A bare number is in seconds." default:"1m" unit:"s"`
+	AllowStale   bool          `help:"Accept the state in the memory of a node that has left the cluster, as after a failure of its disk. The backup may lack acknowledged writes."`
 	Offline      bool          `help:"Read the data directory of a stopped node, after the loss of a majority. The backup may lack acknowledged writes."`
 	Salvage      bool          `help:"With --offline, accept a damaged log: keep what precedes the damage, and say what is dropped."`
 	AllowRemoved bool          `help:"With --offline, accept the directory of a removed node, or one that records a conflict. It lacks the later writes of its cluster."`
@@ -43,6 +44,8 @@ func (c BackupCommand) Validate() error {
 	switch {
 	case c.Timeout <= 0:
 		return fmt.Errorf("--timeout must be positive, not %v", c.Timeout)
+	case c.AllowStale && c.Offline:
+		return errors.New("--allow-stale needs a running node, so not --offline")
 	case c.Salvage && !c.Offline:
 		return errors.New("--salvage needs --offline")
 	case c.AllowRemoved && !c.Offline:
@@ -102,7 +105,7 @@ func (c BackupCommand) download(ctx context.Context, out *output) error {
 		defer r.Close()
 		err := r.Err
 		if err == nil {
-			err = copyBackup(ctx, r, out, c.Timeout)
+			err = c.copyBackup(ctx, r, out)
 		}
 		if err == nil {
 			return nil
@@ -192,19 +195,20 @@ func findService(own *node.Service, name string) (s node.Service, isLinKV bool, 
 	return s, own == nil && name == builtin.Default, nil
 }
 
-// copyBackup copies a backup from a node to w. It includes every write that was acknowledged before
-// the call. It fails if the node sends nothing for the time of maxSilence, and does not verify the
-// backup's checksum.
-func copyBackup(
-	ctx context.Context, r *transport.Remote, w io.Writer, maxSilence time.Duration,
-) error {
+// copyBackup copies a backup from a node to w. It fails if the node sends nothing for the time of
+// --timeout, and does not verify the backup's checksum.
+func (c BackupCommand) copyBackup(ctx context.Context, r *transport.Remote, w io.Writer) error {
+	path := "/backup"
+	if c.AllowStale {
+		path += "?allow-stale=true"
+	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	silence := time.AfterFunc(maxSilence, func() {
-		cancel(fmt.Errorf("the node has sent nothing for %v", maxSilence))
+	silence := time.AfterFunc(c.Timeout, func() {
+		cancel(fmt.Errorf("the node has sent nothing for %v", c.Timeout))
 	})
 	defer silence.Stop()
-	response, err := r.Open(ctx, http.MethodGet, "/backup", nil)
+	response, err := r.Open(ctx, http.MethodGet, path, nil)
 	if err != nil {
 		return err
 	}
@@ -212,7 +216,7 @@ func copyBackup(
 	if response.StatusCode != http.StatusOK {
 		return transport.RefusalIn(response)
 	}
-	_, err = io.Copy(w, watchedReader{response.Body, silence, maxSilence})
+	_, err = io.Copy(w, watchedReader{response.Body, silence, c.Timeout})
 	if errors.Is(err, io.ErrUnexpectedEOF) {
 		return errors.New("the connection ended before the backup did")
 	}

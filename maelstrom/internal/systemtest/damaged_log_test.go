@@ -2,11 +2,17 @@ package systemtest
 
 import (
 	"bytes"
+	"errors"
+	"io"
 	"log"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"maelraft/internal/testkit/short"
+	"maelraft/maelstrom/internal/operator/health"
+	"maelraft/maelstrom/transport"
 )
 
 // A node closes its log when it stops, so even the loss of the last record is noticed.
@@ -78,4 +84,34 @@ func TestSalvage(t *testing.T) {
 	s.mustFail(s.command(salvage...), "nothing can be rescued")
 	s.must(os.Remove(file))
 	s.mustFail(s.command(salvage...), "is not the data directory of a node")
+}
+
+func TestRunningNodeRepairsItsLog(t *testing.T) {
+	short.Skip(t, "the node looks for damage once a second")
+	t.Parallel()
+	s := newSite(t, "n1")
+	s.start("n1")
+	s.want("n1", `{"type":"write","key":1,"value":"kept"}`, "write_ok")
+	file, err := os.OpenFile(filepath.Join(s.path("n1"), "log-0000000001"), os.O_WRONLY, 0)
+	s.must(err)
+	_, err = file.WriteString("N")
+	s.must(errors.Join(err, file.Close()))
+	node := s.await("n1", func(status transport.Status) bool {
+		return strings.Contains(string(status.Own), `"disk_repairs":1`)
+	})
+	defer node.Close()
+	var table strings.Builder
+	isHealthy, err := health.Write(t.Context(), &table, io.Discard, []*transport.Remote{node}, true)
+	if !isHealthy || !strings.Contains(table.String(), "has repaired its damaged log 1 time") {
+		t.Errorf("%v: %s", err, &table)
+	}
+	response, err := node.Open(t.Context(), "GET", "/metrics", nil)
+	s.must(err)
+	defer response.Body.Close()
+	if text, _ := io.ReadAll(response.Body); !bytes.Contains(text, []byte("_repairs_total 1\n")) {
+		t.Errorf("the metrics are %s", text)
+	}
+	s.stop("n1")
+	s.start("n1")
+	s.want("n1", `{"type":"read","key":1}`, "kept")
 }

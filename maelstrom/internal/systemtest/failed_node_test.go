@@ -1,6 +1,7 @@
 package systemtest
 
 import (
+	"bytes"
 	"io"
 	"net/http"
 	"os"
@@ -8,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"maelraft/maelstrom/internal/node/backup"
 	"maelraft/maelstrom/internal/operator/health"
 	"maelraft/maelstrom/transport"
 	"maelraft/scripts/rig"
@@ -38,6 +40,20 @@ func (s *site) wantRemedy(remedy string) {
 	}
 }
 
+// wantStaleBackup checks that n1 gives a backup only on a special request, and marks it.
+func (s *site) wantStaleBackup() {
+	s.t.Helper()
+	file := filepath.Join(s.t.TempDir(), "saved")
+	s.mustFail(s.command("backup", s.addresses["n1"], file), "--allow-stale")
+	s.must(s.command("backup", "--allow-stale", s.addresses["n1"], file))
+	saved, err := os.ReadFile(file)
+	s.must(err)
+	summary, err := backup.Verify(bytes.NewReader(saved))
+	if !strings.Contains(summary.String(), "possibly stale") || !bytes.Contains(saved, []byte("kept")) {
+		s.t.Errorf("the backup is %v, %v", summary, err)
+	}
+}
+
 func TestServeFailsAfterItsLogIsLost(t *testing.T) {
 	t.Parallel()
 	const remedy = "A restart cannot bring the log back"
@@ -53,6 +69,7 @@ func TestServeFailsAfterItsLogIsLost(t *testing.T) {
 			_ = s.await("n1", func(status transport.Status) bool {
 				return strings.Contains(string(status.Own), `"log_lost":true`)
 			}).Close()
+			s.wantStaleBackup()
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -60,7 +77,7 @@ func TestServeFailsAfterItsLogIsLost(t *testing.T) {
 			s := newSite(t, "n1")
 			s.exitError = remedy
 			s.start("n1")
-			s.want("n1", `{"type":"write","key":1,"value":1}`, "write_ok")
+			s.want("n1", `{"type":"write","key":1,"value":"kept"}`, "write_ok")
 			lose(s)
 			s.stop("n1")
 		})

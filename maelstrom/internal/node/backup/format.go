@@ -47,6 +47,8 @@ type Header struct {
 	Index uint64 `json:"index"`
 	// Time is when the backup was taken. It is only for the operator.
 	Time time.Time `json:"time,omitzero"`
+	// Stale says that the node had left its cluster, so the state may lack acknowledged writes.
+	Stale bool `json:"stale,omitzero"`
 }
 
 // Summary describes a backup that has been read to its end, and is intact.
@@ -58,8 +60,12 @@ type Summary struct {
 
 // String describes the backup on one line, with the first digits of its checksum.
 func (s Summary) String() string {
-	return fmt.Sprintf("%s at index %d, %s, checksum %x",
+	text := fmt.Sprintf("%s at index %d, %s, checksum %x",
 		s.Service, s.Index, size.Format(s.StateBytes), s.Checksum[:8])
+	if s.Stale {
+		text += " (possibly stale: from a node that had left its cluster)"
+	}
+	return text
 }
 
 // Write writes a backup with the state that a function writes. If that fails, the output has no

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"maelraft/internal/base/printable"
 	"maelraft/maelstrom/internal/backend"
 )
 
@@ -114,6 +115,10 @@ func newNode(o *Observation, membership backend.Role) Node {
 	if s := o.Status; s != nil {
 		n.Raft = &Raft{s.Role, s.Term, s.Last, s.Executed, s.DataBytes, s.StateBytes, s.StateLimit}
 		n.Disk = s.Disk
+		if s.DiskRepairs > 0 {
+			times := printable.Count(int(s.DiskRepairs), "time", "times")
+			n.Notes = append(n.Notes, "it has repaired its damaged log "+times+": check its disk")
+		}
 	}
 	return n
 }
@@ -126,7 +131,7 @@ func (s *survey) judgeMember(m backend.Member) Node {
 	n := newNode(o, m.Role)
 	n.ID, n.Problems = m.ID, o.ownProblems()
 	n.available = len(n.Problems) == 0
-	if n.Disk != nil && !n.Disk.Suspends() { // the node serves, until its log has filled the disk
+	if n.Disk != nil && !n.Disk.Suspends() { // the node still serves
 		n.Problems = append(n.Problems, n.Disk.String())
 	}
 	n.judgeCatchUp(m)

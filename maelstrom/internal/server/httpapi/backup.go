@@ -50,8 +50,12 @@ func (b *backups) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	MarkBusy(r)
 	// A slow snapshot takes longer than the server allows, and an expired deadline stays expired.
 	_ = http.NewResponseController(w).SetWriteDeadline(time.Time{})
+	take := source.Backup
+	if r.URL.Query().Get("allow-stale") == "true" {
+		take = source.StaleBackup
+	}
 	// As long as a membership change, so that an election does not fail a scheduled backup.
-	write, err := source.Backup(backend.ChangeTimeoutFactor * b.endpoint.Timeout)
+	write, err := take(backend.ChangeTimeoutFactor * b.endpoint.Timeout)
 	response := &pacedResponse{ResponseWriter: w}
 	if err != nil {
 		http.Error(response, err.Error(), http.StatusServiceUnavailable)

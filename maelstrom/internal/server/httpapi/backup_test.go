@@ -18,6 +18,7 @@ import (
 
 // backupNode sends a backup of backupParts parts, and then ends with an error, which may be nil.
 type backupNode struct {
+	backend.BackupSource
 	backend.Backend
 	end error
 }
@@ -121,7 +122,7 @@ func TestFailedBackupIsNoCompleteResponse(t *testing.T) {
 }
 
 // statelessNode fails before it has written anything of its backup.
-type statelessNode struct{ backend.Backend }
+type statelessNode struct{ backupNode }
 
 func (statelessNode) Backup(time.Duration) (func(io.Writer) error, error) {
 	return func(io.Writer) error { return io.ErrShortWrite }, nil
