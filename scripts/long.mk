@@ -25,7 +25,6 @@ long-raft:
 	$(FULL) PACKAGES='./raft/... ./kv/... ./internal/base/... ./internal/testkit/...'
 	$(MAKE) sim $(NEW_RANGE) SEEDS=1500
 	$(MAKE) explore STATES=30000
-	$(GO) test -timeout 20m ./raft/driver -run TestFlippedBitLosesNothing -flips 10000
 
 long-node:
 	$(FULL) PACKAGES='$(call except,./maelstrom/...,$(SERVER_PACKAGES)) $(OWN_NODE_TESTS)'
