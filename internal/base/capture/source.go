@@ -104,6 +104,12 @@ func (s *Source) Streamer() Streamer { return s.streamer }
 // IsOurs reports whether a capture runs no code of a user.
 func (s *Source) IsOurs() bool { return s.Innermost().isOurs }
 
+// IsCanonical reports whether equal states are known to give equal bytes.
+func (s *Source) IsCanonical() bool {
+	stored, isJSON := s.Innermost().machine.(asJSON)
+	return s.IsOurs() || isJSON && stored.IsCanonical()
+}
+
 // IsExclusive reports whether a capture has to wait until the previous one has been serialized.
 func (s *Source) IsExclusive() bool {
 	s = s.Innermost()

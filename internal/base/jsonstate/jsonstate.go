@@ -116,6 +116,10 @@ func (s *State) findMutex() error {
 	return nil
 }
 
+// IsCanonical reports whether Snapshot is known to give equal bytes for equal states. It may be
+// called at any time.
+func (s *State) IsCanonical() bool { return jsontype.IsCanonical(s.machine.Type()) }
+
 func (s *State) lock() (unlock func()) {
 	if s.mutex == nil {
 		return func() {}

@@ -31,6 +31,26 @@ func (*overriding) UnmarshalJSON([]byte) error              { return nil }
 func (outranked) MarshalJSON() ([]byte, error)              { return nil, nil }
 func (halfOwn) MarshalJSON() ([]byte, error)                { return nil, nil }
 
+func TestIsCanonical(t *testing.T) {
+	type tree struct {
+		At       time.Time
+		Sum      *big.Int
+		Raw      json.RawMessage
+		Children map[string][]tree
+	}
+	for typ, want := range map[reflect.Type]bool{
+		reflect.TypeFor[*tree]():                  true,
+		reflect.TypeFor[*streamed]():              false,
+		reflect.TypeFor[map[appended]int]():       false,
+		reflect.TypeFor[map[int][]**streamed]():   false,
+		reflect.TypeFor[struct{ S overriding }](): false,
+	} {
+		if IsCanonical(typ) != want {
+			t.Errorf("%v: want %t", typ, want)
+		}
+	}
+}
+
 func TestMethodsOf(t *testing.T) {
 	own := Methods{Encodes: true, Decodes: true, IsDeclared: true}
 	promoted := Methods{Encodes: true, Decodes: true, IsPromoted: true, IsEncoderPromoted: true}
