@@ -8,6 +8,9 @@ type Comparer interface {
 	Compare(ctx context.Context) (*Comparison, error)
 }
 
+// OutvotedText says why a node refuses clients after a comparison.
+const OutvotedText = "this node's state differs from that of the majority"
+
 // Verdict is the result of a comparison, for one member or for all.
 type Verdict string
 

@@ -29,6 +29,7 @@ type Status struct {
 	Transfers     []Transfer     // of snapshots
 	Comparison    *Comparison    // nil unless the node has led the last one
 	ComparedRun   uint64         `json:"compared_run"` // 0 before a hash
+	Outvoted      bool           // see OutvotedText
 }
 
 // HasRestartedSince reports whether the node is known not to be the process that was compared.

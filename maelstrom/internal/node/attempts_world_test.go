@@ -14,6 +14,7 @@ import (
 	"maelraft/internal/base/jsonl"
 	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/backend/drops"
+	"maelraft/maelstrom/internal/node/compare"
 	"maelraft/maelstrom/internal/node/proxy"
 	"maelraft/maelstrom/internal/node/request"
 	"maelraft/maelstrom/service"
@@ -186,6 +187,7 @@ func (w *world) start(id string, fullDisk bool) {
 		Cluster: backend.Cluster{ID: id, Nodes: three}, Service: w.service,
 		Drops: drops.New(log), Log: log,
 	}}
+	n.comparer = compare.New(nil, id, modelTimeout, log)
 	n.cfg.Send = func(to string, body []byte) bool {
 		message, _ := jsonl.ParseObject(slices.Clone(body))
 		if id == "n3" {

@@ -104,19 +104,11 @@ func (n *Node) newRequest(r backend.Request) *request.Request {
 
 // serve executes a request on this node, and calls done exactly once.
 func (n *Node) serve(r *request.Request, done func(request.Outcome)) {
-	switch failure := n.failure(); {
-	case r.Kind != 0 && failure != nil:
-		done(request.Rejected(official.Crash, "this node has failed: "+failure.Error()))
-	case r.Kind == service.Local:
-		done(request.Outcome{Reply: n.replica.local(r)})
-	case r.Kind != 0 && r.ID < 0:
-		done(request.Rejected(official.MalformedRequest, "msg_id is negative"))
-	case r.Kind != 0 && r.Client == "": // the command would pass for a barrier
-		done(request.Rejected(official.MalformedRequest, "the client has no name"))
+	switch {
+	case r.Kind != 0:
+		n.serveOperation(r, done)
 	case n.waitsForHungDisk(r):
 		done(diskHangs)
-	case r.Kind != 0:
-		n.replica.execute(r, done)
 	case r.Type == backend.TypeBarrier:
 		n.replica.barrier(r, done)
 	case r.Type == backend.TypeConfiguration:
@@ -130,6 +122,26 @@ func (n *Node) serve(r *request.Request, done func(request.Outcome)) {
 		done(request.Rejected(official.NotSupported,
 			fmt.Sprintf("unknown type %q: the service %s has %s",
 				jsonl.Excerpt([]byte(r.Type)), n.cfg.Service.Name, served)))
+	}
+}
+
+// serveOperation is serve for a request of the service.
+func (n *Node) serveOperation(r *request.Request, done func(request.Outcome)) {
+	switch failure := n.failure(); {
+	case failure != nil:
+		done(request.Rejected(official.Crash, "this node has failed: "+failure.Error()))
+	case n.comparer.IsOutvoted():
+		done(refusedAsOutvoted)
+	case r.Kind == service.Local:
+		done(request.Outcome{Reply: n.replica.local(r)})
+	case r.ID < 0:
+		done(request.Rejected(official.MalformedRequest, "msg_id is negative"))
+	case r.Client == "": // the command would pass for a barrier
+		done(request.Rejected(official.MalformedRequest, "the client has no name"))
+	case n.waitsForHungDisk(r):
+		done(diskHangs)
+	default:
+		n.replica.execute(r, n.unlessOutvoted(r, done))
 	}
 }
 

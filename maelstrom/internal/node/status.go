@@ -58,6 +58,8 @@ type status struct {
 	// ComparedRun is the number of this run if it has given a hash, and otherwise 0. It is absent
 	// unless the front end is dynamic.
 	ComparedRun *uint64 `json:"compared_run,omitempty"`
+	// Outvoted says that the node refuses clients, because the majority has another state.
+	Outvoted bool `json:"outvoted,omitempty"`
 
 	Dropped map[drops.Reason]uint64 `json:"dropped,omitempty"`
 	Members backend.Configuration   `json:"configuration"` // the latest, committed or not
@@ -88,6 +90,7 @@ func (n *Node) describe(s raft.Status) status {
 	d.StateBytes, d.StateLimit = n.size.load()
 	d.AtLimit = n.size.refusesWrites()
 	d.Comparison = n.comparer.Last()
+	d.Outvoted = n.comparer.IsOutvoted()
 	if err := n.replica.SnapshotErr(); err != nil {
 		d.SnapshotError = err.Error()
 	}

@@ -40,6 +40,7 @@ func serviceOf[C, R any](typed service.Service[C, R], shortcuts Shortcuts) Servi
 		results: newResults(typeOf[R](), typed.Reply != nil, shortcuts),
 
 		checkFields:      shortcuts.CheckFields,
+		canonicalState:   shortcuts.CanonicalState,
 		retriesMayDiffer: typed.Decode != nil && typed.Digest == nil && !shortcuts.StableDecode,
 	}
 	if typed.New != nil {

@@ -56,6 +56,7 @@ func checked[C, R any](s service.Service[C, R], known writeFields) node.Service 
 func checkedWith[C, R any](s service.Service[C, R], shortcuts node.Shortcuts) node.Service {
 	shortcuts.ExactResults = true
 	shortcuts.StableDecode = true
+	shortcuts.CanonicalState = true
 	valid, err := node.NewServiceWith(s, shortcuts)
 	if err != nil {
 		panic(err) // any test of this package would show it

@@ -2,8 +2,9 @@
 // each for the hash of its state after the last entry in the leader's log. The request travels
 // ahead of later entries, so no member has passed that one, and all reach it without a new write.
 //
-// compare.go collects the hashes, judge.go draws the conclusion, regular.go decides when the leader
-// compares by itself, and build.go identifies the program. Package node carries the messages.
+// compare.go collects the hashes, judge.go draws the conclusion, outvoted.go decides which members
+// refuse clients, regular.go when the leader compares by itself, and build.go identifies the
+// program. Package node carries the messages.
 package compare
 
 import (
@@ -12,6 +13,7 @@ import (
 	"log/slog"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"maelraft/maelstrom/internal/backend"
@@ -58,6 +60,10 @@ type Comparer struct {
 	last      *backend.Comparison // nil if there is none, or after YieldTo
 	lastAt    time.Time
 	restUntil time.Time
+	rulings   []Ruling // of the last comparison that this node has led
+	ruledAt   uint64   // the index of the last ruling on this node
+
+	outvoted atomic.Bool
 }
 
 // New returns the Comparer of the node with an ID.
@@ -98,6 +104,7 @@ func (c *Comparer) conclude(ctx context.Context, r round) (_ *backend.Comparison
 	}
 	result := r.judge()
 	c.record(result)
+	c.announce(ctx, r)
 	return result, nil
 }
 
@@ -208,4 +215,5 @@ func (c *Comparer) forget() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.last = nil
+	c.rulings = nil
 }

@@ -123,6 +123,37 @@ func TestVerdicts(t *testing.T) {
 	}
 }
 
+// Each member has a letter: o for outvoted, m for part of a majority, and - for neither.
+func TestRulings(t *testing.T) {
+	for words, want := range map[string]string{
+		"a1 a2 a3": "mmm", "b1 a1 a1": "omm", "a1 - a1": "m-m", "a1 a1 b1 a1": "mmom",
+		"a1 b1": "--", "a1 b1 c1": "---", "a1 a1 b1 b1": "----", "a1 a1 b1 - -": "-----",
+		"a1 a1 b2": "mm-", "a1 a2 b2": "mm-", "a1 a1 a1 b1 b2": "mmmo-", "a1 a1 a1 b1 ?1": "mmm--",
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			c := New(clusterOf(words), "n1", time.Second, quiet)
+			verdicts(t, c)
+			got := bytes.Repeat([]byte("-"), len(want))
+			for _, r := range c.rulings {
+				got[r.ID[1]-'1'] = map[bool]byte{true: 'o', false: 'm'}[r.Outvoted]
+			}
+			if string(got) != want {
+				t.Errorf("%s: got %s, want %s", words, got, want)
+			}
+		})
+	}
+}
+
+func TestStaleRulingIsIgnored(t *testing.T) {
+	c := New(nil, "n1", time.Second, quiet)
+	c.Accept([]Ruling{{"n1", 2, 10, true}}, 2)
+	for _, stale := range []Ruling{{"n1", 2, 9, false}, {"n1", 1, 11, false}, {"n2", 2, 11, false}} {
+		if c.Accept([]Ruling{stale}, 2); !c.IsOutvoted() {
+			t.Fatalf("accepted %+v", stale)
+		}
+	}
+}
+
 func TestLateRequestIsRepeated(t *testing.T) {
 	for lateUntil, want := range map[uint64]string{
 		12: "same: same same same", 13: "unknown: same same unknown",
@@ -217,10 +248,11 @@ func TestLastMemberForgetsADifference(t *testing.T) {
 		c := clusterOf("a1 b1")
 		comparer := New(c, "n1", time.Second, quiet)
 		verdicts(t, comparer)
+		comparer.setOutvoted(true)
 		c.members = c.members[:1]
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
-		if comparer.Run(ctx); comparer.Last() != nil {
+		if comparer.Run(ctx); comparer.Last() != nil || comparer.IsOutvoted() {
 			t.Errorf("got %+v", comparer.Last())
 		}
 	})
@@ -303,12 +335,12 @@ func TestUnchangedStateIsTriedEverMoreRarely(t *testing.T) {
 }
 
 func TestDifferenceStaysUntilAnotherLeaderConcludes(t *testing.T) {
-	for r, stays := range map[Request]bool{
+	for r, stays := range map[*Request]bool{
 		{Poll: true}: true, {}: true, {Thorough: true}: false, {Poll: true, Concluded: true}: false,
 	} {
 		comparer := New(clusterOf("a1 b1"), "n1", time.Second, quiet)
 		verdicts(t, comparer)
-		if comparer.YieldTo(r); (comparer.Last() != nil) != stays {
+		if comparer.YieldTo(*r); (comparer.Last() != nil) != stays {
 			t.Errorf("after %+v: %+v", r, comparer.Last())
 		}
 	}

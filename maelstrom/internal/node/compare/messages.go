@@ -9,6 +9,8 @@ type Request struct {
 	Poll bool `json:"poll,omitempty"`
 	// Concluded is set in the polls of a leader whose last comparison has reached a verdict.
 	Concluded bool `json:"concluded,omitempty"`
+	// Rulings are those of the leader's last comparison. Only a poll has them.
+	Rulings []Ruling `json:"rulings,omitempty"`
 	// Thorough is set in the rounds that follow a difference. They rule out three harmless
 	// causes: the member names its Build, checks that one state gives one hash, and leaves out the
 	// stored replies up to After, which an earlier build may have written.
@@ -42,6 +44,8 @@ type Condition struct {
 	LastTook time.Duration `json:"last_took_ns,omitempty"`
 	// Unstable says that the member has got different bytes for one state, and gives no hash.
 	Unstable bool `json:"unstable,omitempty"`
+	// Outvoted says that the member refuses clients; see Ruling.
+	Outvoted bool `json:"outvoted,omitempty"`
 	// MayBlock says that a capture delays the member's requests for an unknown time. The last one,
 	// for any purpose, did so for Blocked.
 	MayBlock bool          `json:"may_block,omitempty"`

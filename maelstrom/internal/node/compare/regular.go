@@ -69,18 +69,21 @@ func (c *Comparer) Run(ctx context.Context) {
 		case <-time.After(minInterval):
 		}
 		if _, members, _ := c.cluster.Lead(); len(members) < 2 {
-			c.forget() // it is about former members
-		} else if poll, err := c.poll(ctx); err == nil {
+			c.forget()           // it is about former members
+			c.setOutvoted(false) // and no other will follow
+		} else if poll, err := c.poll(ctx, everyMember); err == nil {
 			c.dropRestarted(poll)
 			c.compareIfDue(ctx, poll)
 		}
 	}
 }
 
-func (c *Comparer) poll(ctx context.Context) (round, error) {
-	last := c.Last()
-	concluded := last != nil && last.Verdict != backend.Unknown
-	return c.collect(ctx, Request{Poll: true, Concluded: concluded}, everyMember)
+func (c *Comparer) poll(ctx context.Context, only string) (round, error) {
+	c.mu.Lock()
+	concluded := c.last != nil && c.last.Verdict != backend.Unknown
+	request := Request{Poll: true, Concluded: concluded, Rulings: c.rulings}
+	c.mu.Unlock()
+	return c.collect(ctx, request, only)
 }
 
 // dropRestarted drops the verdicts on processes that have ended.

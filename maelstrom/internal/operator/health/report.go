@@ -297,7 +297,7 @@ func (o *Observation) whyDown() string {
 	return "is not running yet"
 }
 
-// ownProblems lists what keeps a node that has responded from serving.
+// ownProblems lists what keeps a node that has responded from taking part in the cluster.
 func (o *Observation) ownProblems() []string {
 	switch {
 	case !o.Up:
@@ -319,6 +319,7 @@ func (o *Observation) ownProblems() []string {
 		return []string{o.Status.DescribeHang()}
 	case !o.Status.HasLeader:
 		return []string{"no leader"}
+	case o.Status.Outvoted: // it still votes; see judgeState
 	case o.NotReady != "":
 		return []string{notReady + o.NotReady}
 	}

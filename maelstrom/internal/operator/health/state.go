@@ -12,7 +12,7 @@ import (
 )
 
 // This file judges the service's state: whether the members agree on it, can take a snapshot of
-// it, and have room for it. A member with such a problem still serves, and counts as available.
+// it, and have room for it. A member with such a problem still votes, and counts as available.
 
 // nearLimit is the share of its limit from which a state gets a warning.
 const nearLimit = 0.8
@@ -56,7 +56,10 @@ func (s *survey) hasRestarted(m backend.Compared) bool {
 // judgeState adds the problems with the state of a member that has responded. c may be nil.
 func (n *Node) judgeState(c *backend.Comparison) {
 	differs := func(m backend.Compared) bool { return m.ID == n.ID && m.Verdict == backend.Differs }
-	if c != nil && slices.ContainsFunc(c.Members, differs) {
+	switch {
+	case n.Raft != nil && n.source.Status.Outvoted:
+		n.Problems = append(n.Problems, "its state differs, so it refuses clients")
+	case c != nil && slices.ContainsFunc(c.Members, differs):
 		n.Problems = append(n.Problems, "its state differs")
 	}
 	if cause := n.snapshotError(); cause != "" {

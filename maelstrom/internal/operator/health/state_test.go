@@ -48,6 +48,10 @@ func TestStateIsJudged(t *testing.T) {
 			"The states differed at index 7, 9s ago: n1 and n3 had hash a; n2 had hash b.\n" +
 				"Do this.",
 		},
+		{
+			three().with("n2", func(o *Observation) { o.Status.Outvoted, o.NotReady = true, "why" }),
+			false, "n1 voter, n2 voter its state differs, so it refuses clients, n3 voter, 3/3+1", notYet,
+		},
 		{three().with("n1", differs).with("n2", same), true, sound, "had the same state"},
 		{
 			three().with("n1", compared(0, backend.Unknown, "n1,same,a n2,same,a n3,unknown,")), true,

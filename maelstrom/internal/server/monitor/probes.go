@@ -225,6 +225,9 @@ func (p Probes) checkStatus(ctx context.Context) error {
 	if s.Hung != "" && !s.Failed {
 		return errors.New(s.DescribeHang())
 	}
+	if s.Outvoted && !s.Failed {
+		return errors.New(backend.OutvotedText)
+	}
 	isJoining := p.IsJoining != nil && p.IsJoining()
 	return cmp.Or(checkFailure(p.visible(s)), checkMember(s, p.Name, isJoining))
 }

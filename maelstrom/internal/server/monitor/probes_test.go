@@ -30,6 +30,7 @@ func TestOnlyMembersAreReady(t *testing.T) {
 				`"configuration":{}`,
 			"is joining, and receives a snapshot from n1: 25 % of 4 bytes",
 		},
+		{"outvoted", `"outvoted":true,` + members("n3", "voter"), "differs from that of the majority"},
 		{"joined", `"id":"n3@a",` + members("n3@a", "voter"), "ready"},
 		{"replaced", `"id":"n3@a",` + members("n3@b", "voter"), "not a member"},
 	} {
