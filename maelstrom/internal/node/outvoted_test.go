@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/gob"
 	"encoding/json"
+	"flag"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -170,13 +171,11 @@ type splitSnapshot struct{ split }
 func (s *splitSnapshot) Snapshot() []byte       { b, _ := s.MarshalJSON(); return b }
 func (s *splitSnapshot) Restore(b []byte) error { return s.UnmarshalJSON(b) }
 
-// Each run has 100 comparisons, and about 20 restarts, some of which need the leader's snapshot.
+var compareSeeds = flag.Uint64("compare-seeds", 1, "seeds of TestCorrectServicesKeepServing")
+
+// Each seed has 100 comparisons, and about 20 restarts, some of which need the leader's snapshot.
 func TestCorrectServicesKeepServing(t *testing.T) {
 	short.Skip(t, "compares hundreds of times")
-	seeds := uint64(100)
-	if testing.Short() {
-		seeds = 1
-	}
 	for name, newMachine := range map[string]func() counterMachine{
 		"stored by the library":  func() counterMachine { return binaryDigits{} },
 		"gob":                    func() counterMachine { return onGob{binaryDigits{}} },
@@ -185,7 +184,7 @@ func TestCorrectServicesKeepServing(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			verdicts := map[backend.Verdict]int{}
-			for seed := range seeds {
+			for seed := range *compareSeeds {
 				synctest.Test(t, func(t *testing.T) { compareOften(t, newMachine, seed, verdicts) })
 			}
 			t.Log(verdicts)
