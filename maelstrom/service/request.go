@@ -7,12 +7,13 @@ import (
 	"maelraft/internal/base/strict"
 )
 
-// Unmarshal is json.Unmarshal of the body, for a Service.Decode. It fails if the request sets a
-// field that the value lacks, and would otherwise be executed without. It allows type, msg_id, and
-// unknown fields that are null, false, zero or empty.
+// Unmarshal is json.Unmarshal of the body, for a Service.Decode. It fails if the request has a
+// field that the value lacks, and would otherwise be executed without. It allows type and msg_id.
+// It also allows null, false, zero or an empty value in a field of Maelstrom's messages, and in one
+// for which MayBeUnused is true.
 func (r Request) Unmarshal(into any) error {
 	if err := json.Unmarshal(r.Body, into); err != nil {
 		return err
 	}
-	return strict.Check(r.Type, r.Body, reflect.TypeOf(into))
+	return strict.Check(r.Type, r.Body, reflect.TypeOf(into), r.MayBeUnused)
 }

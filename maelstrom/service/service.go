@@ -81,7 +81,7 @@ type Service[C, R any] struct {
 	Ops map[string]Kind
 
 	// Decode turns a Write or Read request into a command, before it enters the log. The default
-	// unmarshals the body into C. It refuses a write that sets a field which C lacks, and a read
+	// unmarshals the body into C. It refuses a write that has a field which C lacks, and a read
 	// that misspells one. A Decode of your own refuses such fields with Request.Unmarshal. An error
 	// is sent as code 12, unless it is an *Error. Take the type from Request.Type, because package
 	// json also accepts a field TYPE.
@@ -125,6 +125,10 @@ type Request struct {
 	Body   json.RawMessage
 	// Field returns a member of Body by its exact name, or nil, without parsing Body again.
 	Field func(name string) json.RawMessage
+	// MayBeUnused reports whether another request of the service has a field, so that Unmarshal
+	// allows a zero in it. The node sets it to the fields of the command C. Replace it before
+	// Unmarshal if your requests have other fields. It may be nil.
+	MayBeUnused func(name string) bool
 }
 
 // RawField is a reply with one field whose value is JSON text already, on one line. The node does

@@ -44,6 +44,18 @@ func membersOf(t reflect.Type) *members {
 	})
 }
 
+// HasMember reports whether a type is a struct, or a pointer to one, with a field for a member of
+// this name. It is false for a struct with its own decoder, which does not show its names.
+func HasMember(t reflect.Type, name string) bool {
+	if !mayDrop(t) {
+		return false
+	}
+	for t.Kind() == reflect.Pointer {
+		t = t.Elem()
+	}
+	return t.Kind() == reflect.Struct && membersOf(t).typeOf(name) != nil
+}
+
 // typeOf returns the type into which a member is decoded, or nil if it is dropped.
 func (m *members) typeOf(name string) reflect.Type {
 	if t, ok := m.exact[name]; ok {

@@ -1,8 +1,9 @@
 // Package strict finds the fields of a request that its receiver would ignore. The client may
 // believe that such a field is stored, or that it is a condition, so a write with one is refused.
 //
-// A field with a zero value asks for nothing, and is allowed: many clients send one struct with all
-// of its fields in every request.
+// Many clients send one struct with all of its fields in every request. So a field that another
+// request of the service has may be present with a zero value. In any other field a zero may be a
+// condition, as in "overwrite":false.
 package strict
 
 import (
@@ -14,8 +15,29 @@ import (
 	"maelraft/internal/base/jsonl"
 )
 
-// Only returns an error if a request sets a field that is neither known nor one of the protocol.
-func Only(body jsonl.Object, known ...string) error {
+// Fields reports whether some request of a service has a top-level field. Nil has none.
+type Fields func(name string) bool
+
+// Named returns the Fields with some names.
+func Named(names ...string) Fields {
+	return func(name string) bool { return slices.Contains(names, name) }
+}
+
+// commonFields are those of Maelstrom's messages, and of the requests that every service has.
+var commonFields = Named(
+	"id", "src", "dest", "body", "code", "text",
+	"node_id", "node_ids", "node", "address", "addresses", "voters",
+)
+
+// isUnused reports whether a top-level field is only what is left of another request.
+func (f Fields) isUnused(name string, value []byte) bool {
+	isOfService := commonFields(name) || f != nil && f(name)
+	return isOfService && IsZero(value)
+}
+
+// Only returns an error if a request has a field that is neither known, nor one of the protocol,
+// nor one of the service with a zero value.
+func Only(body jsonl.Object, ofService Fields, known ...string) error {
 	var unknown []string
 	last := map[string][]byte{} // of duplicates, the last one counts
 	for name, value := range body.All {
@@ -25,7 +47,7 @@ func Only(body jsonl.Object, known ...string) error {
 		}
 	}
 	for _, name := range unknown {
-		if value, isNew := last[name]; isNew && !IsZero(value) {
+		if value, isNew := last[name]; isNew && !ofService.isUnused(name, value) {
 			return unknownField(body.Type(), name)
 		}
 		delete(last, name) // a value may be large, so it is read only once

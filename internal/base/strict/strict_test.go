@@ -25,14 +25,15 @@ func expect(t *testing.T, body string, err error, name string) {
 	}
 }
 
-func TestOnlyAllowsZeroValues(t *testing.T) {
+func TestOnlyAllowsZerosInFieldsOfTheService(t *testing.T) {
 	check := func(value, want string) {
 		text := `{"type":"put","msg_id":1,"in_reply_to":2,"key":3,"ttl": ` + value + ` }`
 		body, err := jsonl.ParseObject([]byte(text))
 		if err != nil {
 			t.Fatal(err)
 		}
-		expect(t, text, Only(body, "key"), want)
+		expect(t, text, Only(body, Named("ttl"), "key"), want)
+		expect(t, text, Only(body, Named("other"), "key"), "ttl")
 	}
 	for _, zero := range []string{
 		`null`, `false`, `0`, `-0`, `0.00`, `0e7`, `0.0E-1`, `""`, `[]`, `[ ]`, `{}`,
@@ -120,10 +121,16 @@ var orders = map[string]string{
 
 	`{"named":{"inner":1},"shadowed":{"price":1},"won":{"price":1},"\u004ceft":1}`:   "",
 	`{"CASE":{"x":1},"raw":{"x":1},"own":[{"x":1}],"tree":[[],[[]]],"bytes":"AA=="}`: "",
-	`{"time":"2020-01-01T00:00:00Z","address":"::1","pair":[1,2,0],"next":null}`:     "",
-	` { "lines" : [ { "price" : 1 , "x" : 0 } ] , "byname" : { "a" : null } } `:      "",
+	`{"time":"2020-01-01T00:00:00Z","address":"::1","pair":[1,2],"next":null}`:       "",
+	` { "lines" : [ { "price" : 1 } ] , "byname" : { "a" : null } } `:                "",
 
-	`{"x":0,"y":1}`:                    "y",
+	`{"code":0,"text":"","x":0}`:       "x",
+	`{"code":1}`:                       "code",
+	`{"lines":[{"x":false}]}`:          "lines[0].x",
+	`{"named":{"code":0}}`:             "named.code",
+	`{"pair":[1,2,0]}`:                 "pair[2]",
+	`{"EXACT":0}`:                      "EXACT",
+	`{"code":0,"y":1}`:                 "y",
 	`{"client":"alice"}`:               "client",
 	`{"invalid":1}`:                    "invalid",
 	`{"both":1}`:                       "both",
@@ -140,7 +147,7 @@ var orders = map[string]string{
 	`{"named":{"x":1}}`:                "named.x",
 
 	`{"exact":1,"AMOUNT":1,"streamed":{"x":1},"open":{"id":1,"x":{"price":1}}}`: "",
-	`{"verbatim":{"x":{"y":1}},"a":1,"EXACT":0}`:                                "",
+	`{"verbatim":{"x":{"y":1}},"a":1}`:                                          "",
 
 	`{"Exact":1}`:                       "Exact",
 	`{"payment":{"amount":1}}`:          "payment",
@@ -153,7 +160,7 @@ func TestCheckNamesTheDroppedField(t *testing.T) {
 		if err := json.Unmarshal([]byte(body), new(order)); err != nil {
 			t.Fatal(body, err)
 		}
-		expect(t, body, Check("put", []byte(body), reflect.TypeFor[*order]()), want)
+		expect(t, body, Check("put", []byte(body), reflect.TypeFor[*order](), nil), want)
 	}
 }
 
@@ -163,7 +170,7 @@ func TestCheckTrustsTypesThatTakeAnyField(t *testing.T) {
 		reflect.TypeFor[any](), reflect.TypeFor[map[string]any](), reflect.TypeFor[lenient](),
 		reflect.TypeFor[json.RawMessage](), reflect.TypeFor[struct{ *lenient }](),
 	} {
-		expect(t, into.String(), Check("put", []byte(body), into), "")
+		expect(t, into.String(), Check("put", []byte(body), into, nil), "")
 	}
 }
 
@@ -174,12 +181,12 @@ func TestCheckKnowsTheFieldsBehindAnUnexportedPointer(t *testing.T) {
 		*named `json:"named"`
 	}
 	const body = `{"price":1,"named":{"inner":1},"x":1}`
-	expect(t, body, Check("put", []byte(body), reflect.TypeFor[request]()), "x")
+	expect(t, body, Check("put", []byte(body), reflect.TypeFor[request](), nil), "x")
 }
 
 func TestCheckCallsNoMethodOfTheUser(t *testing.T) {
 	const body = `{"field":1}`
-	err := Check("put", []byte(body), reflect.TypeFor[struct{ Field untouchable }]())
+	err := Check("put", []byte(body), reflect.TypeFor[struct{ Field untouchable }](), nil)
 	if err != nil || touched {
 		t.Errorf("got %v; the method was called: %t", err, touched)
 	}
@@ -191,10 +198,10 @@ func TestOnlyReadsARepeatedFieldOnce(t *testing.T) {
 		zeros := "{" + strings.Repeat(`"\u0061a":0,`, 1000) + `"b":0}`
 		text := `{"type":"put",` + strings.Repeat(`"\u0078x":0,`, repeats) + `"xx":` + zeros + "}"
 		body, err := jsonl.ParseObject([]byte(text))
-		if err != nil || Only(body) != nil {
-			t.Fatal(err, Only(body))
+		if err != nil || Only(body, Named("xx")) != nil {
+			t.Fatal(err, Only(body, Named("xx")))
 		}
-		return testing.AllocsPerRun(1, func() { _ = Only(body) })
+		return testing.AllocsPerRun(1, func() { _ = Only(body, Named("xx")) })
 	}
 	if once, repeated := allocations(0), allocations(250); repeated > 2*once {
 		t.Errorf("%v allocations with the field once, and %v with it repeated", once, repeated)
@@ -234,8 +241,8 @@ func TestCheckSpellingRefusesOnlyTypos(t *testing.T) {
 	}
 }
 
-// FuzzCheck compares Check with Decoder.DisallowUnknownFields. They may differ only in zero values,
-// the fields of the protocol, and the excess elements of an array.
+// FuzzCheck compares Check with Decoder.DisallowUnknownFields. They may differ only in the fields
+// of the protocol, and the excess elements of an array.
 func FuzzCheck(f *testing.F) {
 	for body := range orders {
 		f.Add([]byte(body))
@@ -247,7 +254,7 @@ func FuzzCheck(f *testing.F) {
 		decoder := json.NewDecoder(bytes.NewReader(body))
 		decoder.DisallowUnknownFields()
 		want := decoder.Decode(new(order))
-		got := Check("put", body, reflect.TypeFor[order]())
+		got := Check("put", body, reflect.TypeFor[order](), nil)
 		if got != nil && want == nil && !strings.Contains(got.Error(), `]"`) {
 			t.Errorf("%s: %v", body, got)
 		}
@@ -259,7 +266,7 @@ func FuzzCheck(f *testing.F) {
 
 func hasExemptField(value []byte) bool {
 	for name, member := range jsonl.Members(value) {
-		if isProtocolField(name) || IsZero(member) || hasExemptField(member) {
+		if isProtocolField(name) || Fields(nil).isUnused(name, member) || hasExemptField(member) {
 			return true
 		}
 	}

@@ -72,7 +72,7 @@ func (n *Node) serveChange(r *request.Request, done func(request.Outcome)) {
 func (n *Node) parseChange(r *request.Request) (changeRequest, error) {
 	f := jsonl.Fields{Object: r.Body}
 	c := changeRequest{kind: raft.ChangeKind(r.Type)}
-	if err := strict.Only(r.Body, c.fields()...); err != nil {
+	if err := strict.Only(r.Body, n.cfg.Service.fields, c.fields()...); err != nil {
 		return c, err
 	}
 	switch {

@@ -41,6 +41,7 @@ func serviceOf[C, R any](typed service.Service[C, R], shortcuts Shortcuts) Servi
 
 		checkFields:      shortcuts.CheckFields,
 		canonicalState:   shortcuts.CanonicalState,
+		fields:           shortcuts.Fields,
 		retriesMayDiffer: typed.Decode != nil && typed.Digest == nil && !shortcuts.StableDecode,
 	}
 	if typed.New != nil {

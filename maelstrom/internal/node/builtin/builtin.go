@@ -20,21 +20,22 @@ const Default = "lin-kv"
 
 var workloads = index(
 	checkedWith(LinKV(), linKVShortcuts),
-	checked(Echo(), nil),
+	checked(Echo(), requestFields{"echo": {"echo"}}),
 	checked(UniqueIDs(), nil),
-	checked(Broadcast(), writeFields{"broadcast": {"message"}}),
-	checked(GSet(), writeFields{"add": {"element"}}),
-	checked(GCounter(), writeFields{"add": {"delta"}}),
-	checked(PNCounter(), writeFields{"add": {"delta"}}),
-	checked(Kafka(), writeFields{"send": {"key", "msg"}, "commit_offsets": {"offsets"}}),
-	checked(TxnListAppend(), writeFields{"txn": {"txn"}}),
-	checked(TxnRWRegister(), writeFields{"txn": {"txn"}}),
+	checked(Broadcast(), requestFields{"broadcast": {"message"}, "topology": {"topology"}}),
+	checked(GSet(), requestFields{"add": {"element"}}),
+	checked(GCounter(), requestFields{"add": {"delta"}}),
+	checked(PNCounter(), requestFields{"add": {"delta"}}),
+	checked(Kafka(), requestFields{
+		"send": {"key", "msg"}, "commit_offsets": {"offsets"},
+		"poll": {"offsets"}, "list_committed_offsets": {"keys"},
+	}),
+	checked(TxnListAppend(), requestFields{"txn": {"txn"}}),
+	checked(TxnRWRegister(), requestFields{"txn": {"txn"}}),
 )
 
-// writeFields has the fields that a workload's Decode reads, for each type of write.
-type writeFields map[string][]string
-
-func (f writeFields) check(body jsonl.Object) error { return strict.Only(body, f[body.Type()]...) }
+// requestFields has the fields that a workload reads, for each type of request.
+type requestFields map[string][]string
 
 // Names returns the names of the workloads, sorted.
 func Names() []string { return slices.Sorted(maps.Keys(workloads)) }
@@ -49,8 +50,10 @@ func Find(name string) (node.Service, error) {
 	return s, nil
 }
 
-func checked[C, R any](s service.Service[C, R], known writeFields) node.Service {
-	return checkedWith(s, node.Shortcuts{CheckFields: known.check})
+func checked[C, R any](s service.Service[C, R], known requestFields) node.Service {
+	all := strict.Named(slices.Concat(slices.Collect(maps.Values(known))...)...)
+	check := func(body jsonl.Object) error { return strict.Only(body, all, known[body.Type()]...) }
+	return checkedWith(s, node.Shortcuts{CheckFields: check, Fields: all})
 }
 
 func checkedWith[C, R any](s service.Service[C, R], shortcuts node.Shortcuts) node.Service {

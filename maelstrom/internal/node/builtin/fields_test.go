@@ -15,21 +15,23 @@ func refusal(workload, body string) string {
 }
 
 func TestEveryWriteRefusesAnUnknownField(t *testing.T) {
-	for _, test := range []struct{ workload, fields string }{
-		{"lin-kv", `"type":"write","key":1,"value":2`},
-		{"lin-kv", `"type":"cas","key":1,"from":2,"to":3,"create_if_not_exists":true`},
-		{"lin-kv", `"type":"delete","key":1`},
-		{"lin-kv", `"type":"set_limit","bytes":1000`},
-		{"broadcast", `"type":"broadcast","message":1`},
-		{"g-set", `"type":"add","element":1`},
-		{"g-counter", `"type":"add","delta":1`},
-		{"pn-counter", `"type":"add","delta":-1`},
-		{"kafka", `"type":"send","key":"a","msg":1`},
-		{"kafka", `"type":"commit_offsets","offsets":{"a":1}`},
-		{"txn-list-append", `"type":"txn","txn":[["append",1,2]]`},
-		{"txn-rw-register", `"type":"txn","txn":[["w",1,2]]`},
+	for _, test := range []struct{ workload, fields, unused string }{
+		{"lin-kv", `"type":"write","key":1,"value":2`, `"bytes":0`},
+		{"lin-kv", `"type":"cas","key":1,"from":2,"to":3,"create_if_not_exists":true`, `"value":0`},
+		{"lin-kv", `"type":"delete","key":1`, `"in_reply_to":0,"code":0,"text":""`},
+		{"lin-kv", `"type":"set_limit","bytes":1000`, `"key":"","from":0,"to":0`},
+		{"broadcast", `"type":"broadcast","message":1`, `"topology":{}`},
+		{"g-set", `"type":"add","element":1`, `"node_id":"","node_ids":null`},
+		{"g-counter", `"type":"add","delta":1`, `"node":""`},
+		{"pn-counter", `"type":"add","delta":-1`, `"voters":[]`},
+		{"kafka", `"type":"send","key":"a","msg":1`, `"keys":[],"offsets":null`},
+		{"kafka", `"type":"commit_offsets","offsets":{"a":1}`, `"key":"","msg":0`},
+		{"txn-list-append", `"type":"txn","txn":[["append",1,2]]`, `"src":""`},
+		{"txn-rw-register", `"type":"txn","txn":[["w",1,2]]`, `"dest":""`},
 	} {
-		for more, want := range map[string]string{`"ttl":0`: "<nil>", `"ttl":5`: `field "ttl"`} {
+		for more, want := range map[string]string{
+			test.unused: "<nil>", `"ttl":0`: `field "ttl"`, `"ttl":5`: `field "ttl"`,
+		} {
 			body := `{"msg_id":1,` + test.fields + "," + more + "}"
 			if got := refusal(test.workload, body); !strings.Contains(got, want) {
 				t.Errorf("%s, %s: got %s, want %s", test.workload, body, got, want)

@@ -34,6 +34,7 @@ var linKVShortcuts = node.Shortcuts{
 		kv.Result{Status: kv.OK}, kv.Result{Status: kv.Mismatch}, kv.Result{Status: kv.KeyMissing},
 	},
 	CheckFields: checkKVFields,
+	Fields:      kvFields,
 }
 
 // parseOperation reads the fields that an operation needs, from a request or from the log.

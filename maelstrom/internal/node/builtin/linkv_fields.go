@@ -8,11 +8,14 @@ import (
 	"maelraft/kv"
 )
 
+// kvFields are those of all requests of lin-kv.
+var kvFields = strict.Named("key", "value", "from", "to", "create_if_not_exists", "bytes")
+
 // checkKVFields refuses a write of lin-kv that sets a field which its operation would ignore.
 func checkKVFields(body jsonl.Object) error {
 	op := kv.Op(body.Type())
 	if op == kv.SetLimit {
-		return strict.Only(body, "bytes")
+		return strict.Only(body, kvFields, "bytes")
 	}
 	if op != kv.CAS {
 		if name := conditionIn(body); name != "" {
@@ -22,7 +25,7 @@ func checkKVFields(body jsonl.Object) error {
 	if op != kv.Write && !isUnset(body.Get("value")) {
 		return fmt.Errorf(`not executed: %s has no field "value"; use cas with from and to`, op)
 	}
-	return strict.Only(body, "key", "value", "from", "to", "create_if_not_exists")
+	return strict.Only(body, kvFields, "key", "value", "from", "to", "create_if_not_exists")
 }
 
 // conditionIn returns a field of cas that a request has set, or "".
