@@ -92,6 +92,22 @@ func TestMemberSettlesALateRetry(t *testing.T) {
 	})
 }
 
+// A client that has skipped an ID cannot use it later, and must learn how to go on.
+func TestUnusedLowIDIsToldToTakeAHigherOne(t *testing.T) {
+	m := wrapMachine(t, &counter{}, cheapDigest)
+	for i := range uint64(session.DefaultAnswers + 100) {
+		index := raft.Index(i + 1)
+		m.Apply(index, command{Client: "alice", ID: 2 * i, Seen: index - 1, Op: addition{}})
+	}
+	if got, _ := m.Known(command{Client: "alice", ID: 1, Op: addition{}}); !got.isLateRetry {
+		t.Fatalf("the unused ID gets %+v", got)
+	}
+	text := lateRetry().Reply.Text
+	if !strings.Contains(text, "never been used") || !strings.Contains(text, "higher msg_id") {
+		t.Error(text)
+	}
+}
+
 func TestSeenIsNotAheadOfTheNode(t *testing.T) {
 	n := newCounterNode(t, "n1", lose)
 	m := n.replica.(*serviceReplica).Machine.(*machine)
