@@ -40,6 +40,58 @@ func TestWritesSurviveARestart(t *testing.T) {
 	}
 }
 
+func TestOnlyAnEmptyDirectoryStartsANewTest(t *testing.T) {
+	t.Chdir(t.TempDir())
+	path, _ := filepath.Abs("data/n1")
+	run := func(envelope string) (isFounded bool, err error) {
+		var log strings.Builder
+		in := strings.NewReader(`{` + envelope + `,"dest":"n1","body":` + initOne + "}\n")
+		err = ServeUntil(t.Context(), in, io.Discard, &log, Options{DataDir: "data/{node}"})
+		return strings.Contains(log.String(), `new cluster" node=n1 directory=`+path), err
+	}
+	files := func() (all string) {
+		names, _ := filepath.Glob("data/n1/*")
+		for _, name := range names {
+			text, _ := os.ReadFile(name)
+			all += name + string(text)
+		}
+		return all
+	}
+	const first = `"id":0,"src":"c0"`
+	if isFounded, err := run(first); !isFounded || err != nil {
+		t.Fatalf("the first test: %v, %v", isFounded, err)
+	}
+	before := files()
+	_, err := run(first)
+	mustFail(t, err, path)
+	if files() != before {
+		t.Error("the refused start has changed a file")
+	}
+	for _, envelope := range []string{`"id":9,"src":"c9"`, `"src":"c0"`} {
+		if isFounded, err := run(envelope); isFounded || err != nil {
+			t.Errorf("%s: %v, %v", envelope, isFounded, err)
+		}
+	}
+}
+
+func TestIsFounder(t *testing.T) {
+	for _, c := range []struct {
+		start  backend.Start
+		voters []raft.NodeID
+		want   bool
+	}{
+		{backend.FirstStart, []raft.NodeID{"n1", "n2"}, true},
+		{backend.FirstStart, []raft.NodeID{"n2"}, false},
+		{backend.UnknownStart, []raft.NodeID{"n1"}, true},
+		{backend.UnknownStart, []raft.NodeID{"n1", "n2"}, false},
+		{backend.Restart, []raft.NodeID{"n1"}, false},
+	} {
+		if isFounder(c.start, raft.Settings{ID: "n1", Members: c.voters}) != c.want {
+			t.Errorf("%+v", c)
+		}
+	}
+}
+
 // A node refuses the directory of another node or cluster, with an error of one line.
 func TestDirectoriesOfOthers(t *testing.T) {
 	dir := t.TempDir()

@@ -81,7 +81,7 @@ type node struct {
 	flags   Command
 	seed    uint64 // for the election timeouts
 	started time.Time
-	firstID int        // the id of the first message
+	firstID *int       // the id of the first message, if it has one
 	stopped chan error // receives the reason why run must return
 
 	mu       sync.Mutex                // guards all that follows
@@ -145,7 +145,7 @@ func (n *node) start(init maelstrom.Message) error {
 		n.stop(err)
 		return err
 	}
-	saved, err := n.load()
+	saved, err := n.load(n.firstID != nil && !n.isRestart(init))
 	if err != nil {
 		n.stop(fmt.Errorf("cannot load the term, vote and log: %w", err))
 		return err
@@ -501,7 +501,7 @@ func (n *node) save(r record) error {
 }
 
 // load opens the journal, and returns the last term and vote with the whole log.
-func (n *node) load() (saved record, err error) {
+func (n *node) load(isNewTest bool) (saved record, err error) {
 	if n.flags.DataDir == "" {
 		return record{}, nil
 	}
@@ -511,6 +511,9 @@ func (n *node) load() (saved record, err error) {
 	text, err := io.ReadAll(n.journal)
 	if err != nil {
 		return record{}, err
+	}
+	if isNewTest && len(text) > 0 {
+		return record{}, fmt.Errorf("%s is from an earlier test: delete it", n.journal.Name())
 	}
 	// A crash can leave an incomplete last line. No message has depended on it, so it can go.
 	text = text[:bytes.LastIndexByte(text, '\n')+1]
@@ -552,14 +555,14 @@ func (n *node) isRestart(init maelstrom.Message) bool {
 	var client int
 	_, _ = fmt.Sscanf(init.Src, "c%d", &client) // any other sender counts as the first
 	nodes := len(n.client.NodeIDs())
-	return client >= nodes && n.firstID >= 2*nodes
+	return client >= nodes && n.firstID != nil && *n.firstID >= 2*nodes
 }
 
 // peekAtID sets firstID, because the official client drops the id of a message.
 func (n *node) peekAtID() {
 	in := bufio.NewReader(n.client.Stdin)
 	line, _ := in.ReadBytes('\n') // the client reports bad input
-	var first struct{ ID int }
+	var first struct{ ID *int }
 	_ = json.Unmarshal(line, &first)
 	n.firstID = first.ID
 	n.client.Stdin = io.MultiReader(bytes.NewReader(line), in)

@@ -446,7 +446,7 @@ func FuzzLoad(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		n := newNode(maelstrom.NewNode(), Command{DataDir: journal(t, text)}, 1)
 		n.client.Init("n1", nil)
-		first, err := n.load()
+		first, err := n.load(false)
 		n.stop(nil)
 		if err != nil {
 			return
@@ -456,7 +456,7 @@ func FuzzLoad(f *testing.F) {
 				t.Fatalf("entry %d has index %d", i+1, e.Index)
 			}
 		}
-		second, err := n.load()
+		second, err := n.load(false)
 		n.stop(nil)
 		if err != nil || !reflect.DeepEqual(first, second) {
 			t.Fatalf("loaded %v, and then %v, %v", first, second, err)
@@ -519,6 +519,22 @@ func TestRestartWithoutADirectoryIsRefused(t *testing.T) {
 			namesFlag := err != nil && strings.Contains(err.Error(), "--data-dir")
 			if namesFlag != c.isRefused {
 				t.Errorf("%+v: got %v", c, err)
+			}
+		})
+	}
+}
+
+func TestNewTestRefusesAnEarlierJournal(t *testing.T) {
+	for envelope, isRefused := range map[string]bool{
+		`"id":0,"src":"c0"`: true, `"id":6,"src":"c3"`: false, `"src":"c0"`: false,
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			dir := journal(t, `{"Term":1}`+"\n")
+			h := launch(t, dir)
+			fmt.Fprintf(h.stdin, `{%s,"dest":"n1","body":%s}`+"\n", envelope, initThree)
+			h.close()
+			if err := <-h.exited; strings.Contains(fmt.Sprint(err), dir) != isRefused {
+				t.Errorf("%s: got %v", envelope, err)
 			}
 		})
 	}

@@ -54,6 +54,14 @@ func Expand(path, id string) (string, error) {
 	return strings.ReplaceAll(path, Placeholder, id), nil
 }
 
+// Absolute returns the absolute form of a path for a message, or the path if that is unknown.
+func Absolute(path string) string {
+	if absolute, err := filepath.Abs(path); err == nil {
+		return absolute
+	}
+	return path
+}
+
 func isFileName(id string) bool {
 	return id != "." && filepath.IsLocal(id) && !strings.ContainsAny(id, "/\\\x00")
 }
