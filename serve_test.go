@@ -187,6 +187,46 @@ func TestServices(t *testing.T) {
 	checkRetryWaits(t, third)
 }
 
+// A second serve would give a program without a directory an empty state.
+func TestProgramWithoutADirectoryStartsOnce(t *testing.T) {
+	t.Parallel()
+	dir, err := filepath.EvalSymlinks(t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	port := rig.NewTest(t).Rig.Port()
+	serve := func(more ...string) (isUp bool, stderr string) {
+		args := []string{"serve", "--local", "1", "--port", port, "--bin", self}
+		cmd := maelraftIn(dir, append(args, more...)...)
+		var logged strings.Builder
+		cmd.Stderr = &logged
+		stdout, err := cmd.StdoutPipe()
+		if err := errors.Join(err, cmd.Start()); err != nil {
+			t.Fatal(err)
+		}
+		c := localCluster{t, cmd, bufio.NewScanner(stdout)}
+		if isUp = c.lines.Scan(); isUp {
+			c.interrupt()
+		} else {
+			_ = cmd.Wait() // the error is the exit code
+		}
+		return isUp, logged.String()
+	}
+	announcement := "new cluster in " + filepath.Join(dir, "maelraft-data")
+	if isUp, said := serve("--", "--no-such-flag"); isUp || !strings.Contains(said, announcement) {
+		t.Fatalf("a program that fails: %v, %s", isUp, said)
+	}
+	if isUp, said := serve("--", beCounter); !isUp {
+		t.Fatalf("the corrected program: %s", said)
+	}
+	if isUp, said := serve("--", beCounter); isUp || !strings.Contains(said, "--restart") {
+		t.Fatalf("a second start: %v, %s", isUp, said)
+	}
+	if isUp, said := serve("--restart", "--", beCounter); !isUp || said != "" {
+		t.Fatalf("with --restart: %v, %s", isUp, said)
+	}
+}
+
 // checkRetryWaits checks that a retry with another spelling waits for the original's reply, which
 // never comes. So the first reply on a stream is that to the next request.
 func checkRetryWaits(t *testing.T, address string) {

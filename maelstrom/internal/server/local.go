@@ -15,6 +15,7 @@ import (
 	"sync"
 	"time"
 
+	"maelraft/internal/base/datadir"
 	"maelraft/internal/base/durable"
 	"maelraft/internal/base/sockets"
 	"maelraft/maelstrom/internal/backend"
@@ -76,6 +77,21 @@ func (o Options) serveLocal(ctx context.Context, out io.Writer) error {
 		return err
 	}
 	return errors.Join(failures...)
+}
+
+// announceNewCluster says that no node of a local cluster has data. The nodes log that too, but into
+// files in the very directory that the user may not expect.
+func (o Options) announceNewCluster(own Own) {
+	if len(own.Founders) > 0 {
+		return
+	}
+	for n := o.Local; n > 0; n-- {
+		o.ID = fmt.Sprintf("n%d", n)
+		if identity, err := mesh.ReadIdentity(o.OwnDir()); err != nil || identity.ID != "" {
+			return
+		}
+	}
+	fmt.Fprintf(os.Stderr, "Starting a new cluster in %s\n", datadir.Absolute(o.parentDir()))
 }
 
 // localPeers returns the list for --peers. Linux has a whole network of loopback addresses, and

@@ -44,7 +44,7 @@ type Options struct {
 	// DataFlag is how a program is told its directory.
 	DataFlag string `help:"Flag by which the program of --bin is given its data directory, as in --data-flag=--data-dir." placeholder:"FLAG"`
 	// Restart restarts a node that has exited. If it is nil, only one with a data directory is.
-	Restart *bool `help:"Restart a program of --bin, or a node of --local, that has exited. On by default, except for a program without --data-flag, which would return without its data. With --no-restart, a node ends with its program." negatable:""`
+	Restart *bool `help:"Restart a program of --bin, or a node of --local, that has exited. On by default, except for a program without --data-flag, which would return without its data. Such a program also needs this flag when serve itself is started again. With --no-restart, a node ends with its program." negatable:""`
 	// ExitOnFailure ends Serve with an error when the node has failed.
 	ExitOnFailure bool `help:"Exit with code 255 when the node has failed, as after a failed write to its disk, so that systemd or Docker restarts it. A sole voter whose log was deleted stays up. Default: stay up, and fail /livez."`
 	// ClientTimeout is how long clients wait, in milliseconds.

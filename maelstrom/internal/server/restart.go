@@ -17,8 +17,8 @@ const (
 	endMember exitPolicy = iota
 	// restartProgram starts the program again.
 	restartProgram
-	// stayDown keeps the process running without the program. If the process ended, a supervisor
-	// would start it again, and the program would return without its data after all.
+	// stayDown keeps the process running without the program, so that it still provides its share
+	// of the services. A new process would refuse to start; see recordProgram.
 	stayDown
 )
 

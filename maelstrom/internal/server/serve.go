@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"net"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -58,6 +59,7 @@ func Serve(ctx context.Context, o Options, own Own, out io.Writer) error {
 	stdout := logs.NewWriter(out) // which never blocks
 	defer stdout.Close()
 	if o.Local > 0 {
+		o.announceNewCluster(own)
 		return o.serveLocal(ctx, stdout)
 	}
 	if own.Start == nil {
@@ -117,20 +119,45 @@ func Serve(ctx context.Context, o Options, own Own, out io.Writer) error {
 	if err := o.configureNode(&cfg); err != nil {
 		return err
 	}
+	up := func() {
+		url := cfg.credentials.Scheme() + addresses[o.ID]
+		fmt.Fprintf(stdout, "%s  %s  pid %d\n", o.ID, url, os.Getpid())
+	}
+	if o.Bin != "" {
+		return o.serveProgram(ctx, cfg, l, up)
+	}
 	if cfg.metricsListener, err = o.listenForMetrics(own, cfg.place, cfg.log); err != nil {
 		return err
 	}
-	if o.Bin != "" {
-		cfg.services = newServices(cfg)
-		cfg.own, cfg.identity, cfg.lineage, cfg.bootstrap = nil, nil, nil, false
-		cfg.awaitsLog = false
-		cfg.program, cfg.node = filepath.Base(o.Bin), Program(o.Bin, o.programArgs())
-		cfg.initTimeout = initTimeout
-		cfg.onExit = o.exitPolicy()
+	return newMember(cfg).serve(ctx, l, up)
+}
+
+// serveProgram serves the program of --bin. cfg is that of the node of its services.
+func (o Options) serveProgram(
+	ctx context.Context, cfg config, l net.Listener, up func(),
+) (err error) {
+	undoRecord, err := o.recordProgram(cfg.identity.IsNew())
+	if err != nil {
+		return err
 	}
+	hasRun := false
+	defer func() {
+		if !hasRun {
+			err = errors.Join(err, undoRecord())
+		}
+	}()
+	if cfg.metricsListener, err = o.listenForMetrics(*cfg.own, cfg.place, cfg.log); err != nil {
+		return err
+	}
+	cfg.services = newServices(cfg)
+	cfg.own, cfg.identity, cfg.lineage, cfg.bootstrap = nil, nil, nil, false
+	cfg.awaitsLog = false
+	cfg.program, cfg.node = filepath.Base(o.Bin), Program(o.Bin, o.programArgs())
+	cfg.initTimeout = initTimeout
+	cfg.onExit = o.exitPolicy()
 	return newMember(cfg).serve(ctx, l, func() {
-		url := cfg.credentials.Scheme() + addresses[o.ID]
-		fmt.Fprintf(stdout, "%s  %s  pid %d\n", o.ID, url, os.Getpid())
+		hasRun = true
+		up()
 	})
 }
 
