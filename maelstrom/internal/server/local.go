@@ -79,8 +79,8 @@ func (o Options) serveLocal(ctx context.Context, out io.Writer) error {
 	return errors.Join(failures...)
 }
 
-// announceNewCluster says that no node of a local cluster has data. The nodes log that too, but into
-// files in the very directory that the user may not expect.
+// announceNewCluster says that no node of a local cluster has data. The nodes log that too, but
+// into files in the very directory that the user may not expect.
 func (o Options) announceNewCluster(own Own) {
 	if len(own.Founders) > 0 {
 		return
