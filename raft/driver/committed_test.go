@@ -4,6 +4,7 @@ import (
 	"errors"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"maelraft/raft"
 	"maelraft/raft/core"
@@ -45,6 +46,9 @@ func TestConflictFailsTheNode(t *testing.T) {
 			if !errors.As(err, new(*raft.ConflictError)) {
 				t.Errorf("got %v", err)
 			}
+		}
+		if index, _, err := d.StaleBackup(time.Second); index != 1 {
+			t.Errorf("the backup is at index %d, %v", index, err)
 		}
 		d.Stop()
 		if saved, _ := s.Load(); saved.Commit != 1 || saved.Entries[0].Term != 1 {

@@ -12,6 +12,7 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -281,39 +282,87 @@ func TestChunksOfARepairedSnapshotAreNotMixed(t *testing.T) {
 // rotten is a Scrubber with damage that lasts until it is rewritten.
 type rotten struct {
 	disk
-	rewrite error // what Rewrite returns
-	mu      sync.Mutex
-	damage  error
+	rewrite  atomic.Pointer[error] // what Rewrite returns, if it fails
+	repaired atomic.Bool
+	checks   atomic.Int32 // that are running
 }
 
-func (r *rotten) Scrub() func() error { return func() error { return r.damage } }
+func (r *rotten) Scrub() func() error {
+	if r.checks.Add(1) > 1 {
+		panic("two checks at a time")
+	}
+	return func() error {
+		defer r.checks.Add(-1)
+		time.Sleep(3 * time.Second)
+		if r.repaired.Load() {
+			return nil
+		}
+		return errors.New("rot")
+	}
+}
 
 func (r *rotten) Rewrite() error {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.rewrite == nil {
-		r.damage = nil
+	if err := r.rewrite.Load(); err != nil && *err != nil {
+		return *err
 	}
-	return r.rewrite
+	r.repaired.Store(true)
+	return nil
 }
 
 func TestRepairWaitsForRoomAndFailsWithTheDisk(t *testing.T) {
 	for last, want := range map[error]driver.TroubleKind{nil: "", errDisk: driver.StorageFailed} {
 		inBubble(t, fmt.Sprint(last), func(t *testing.T) {
-			storage := &rotten{damage: errors.New("rot"), rewrite: raft.ErrFull}
+			storage := &rotten{}
+			storage.rewrite.Store(&raft.ErrFull)
 			d := start(t, options{Storage: storage})
-			time.Sleep(5 * time.Second)
+			time.Sleep(10 * time.Second)
 			applyAll(t, d, 1)
 			if got := d.Trouble(); got.Kind != driver.StorageDamaged || got.Suspends() {
 				t.Errorf("without room, the trouble is %+v", got)
 			}
-			storage.mu.Lock()
-			storage.rewrite = last
-			storage.mu.Unlock()
-			time.Sleep(5 * time.Second)
-			if got := d.Trouble(); got.Kind != want || (d.Repairs() == 1) != (last == nil) {
+			storage.rewrite.Store(&last)
+			time.Sleep(10 * time.Second)
+			got, fails := d.Trouble(), last != nil
+			if got.Kind != want || got.Suspends() != fails || (d.Repairs() == 0) != fails {
 				t.Errorf("after %d repairs, the trouble is %+v", d.Repairs(), got)
 			}
 		})
 	}
+}
+
+// Rewrite would have to read the damaged state.
+func TestStoredStateIsRepairedOnlyByASnapshot(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		storage, settings := &rotten{}, alone
+		settings.SnapshotEntries = 1
+		d := start(t, options{Settings: settings, Storage: storage})
+		applyAll(t, d, 1)
+		synctest.Wait()
+		storage.noSnapshots.Store(true)
+		time.Sleep(10 * time.Second)
+		if got := d.Trouble(); got.Kind != driver.StorageDamaged {
+			t.Errorf("the trouble is %+v", got)
+		}
+	})
+}
+
+func TestStaleBackupEndsWithinItsLimit(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		storage := &disk{}
+		machine := &hooked{at: func(method string) {
+			if method == "Query" {
+				time.Sleep(time.Minute)
+			}
+		}}
+		d := startMachine(t, machine, options{Settings: alone, Storage: storage})
+		d.Query(0, time.Second, nil)
+		time.Sleep(time.Second)
+		synctest.Wait()
+		storage.failSync = true
+		d.Propose(1, time.Second, nil)
+		time.Sleep(time.Second)
+		_, _, err := d.StaleBackup(time.Second)
+		wantError(t, "beside a slow query", err, context.DeadlineExceeded)
+		time.Sleep(time.Minute) // it must not end again
+	})
 }

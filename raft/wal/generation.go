@@ -163,10 +163,11 @@ func isHarmless(err error) bool {
 // finish writes the rest of a generation's head, and syncs the file.
 func (d *draft) finish(b head) error {
 	rest, err := d.to.batch(b.state, b.entries)
-	for len(rest) > 0 && err == nil {
-		if err = d.flush(); err == nil {
-			rest, err = d.to.batch(b.state, rest)
+	for len(rest) > 0 { // it is empty after an error
+		if err := d.flush(); err != nil {
+			return err
 		}
+		rest, err = d.to.batch(b.state, rest)
 	}
 	if err != nil {
 		return err

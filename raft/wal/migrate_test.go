@@ -109,7 +109,8 @@ func TestMigrationOfATornOrDamagedLog(t *testing.T) {
 		content[bytes.LastIndex(content[:lastCopy], []byte("MRL"))] = 0 // of the last vote
 		crashWhileOpening(t, image, want, 0)
 
-		content[bytes.Index(content, []byte("command 24"))] ^= 1
+		entry := bytes.Index(content, []byte("command 24"))
+		content[bytes.LastIndex(content[:entry], []byte("MRL"))] = 0 // only later records show that
 		fs := simfs.New(image)
 		if _, _, err := open(fs, io.Discard); !errors.As(err, new(*wal.DamageError)) || fs.Steps > 0 {
 			t.Errorf("took %d steps: %v", fs.Steps, err)

@@ -158,8 +158,10 @@ func TestLargeBatches(t *testing.T) {
 		if err := s.Write(c); err != nil {
 			t.Fatal(err)
 		}
-		if err := s.Sync(); err != nil {
-			t.Fatal(err)
+		must(t, s.Sync())
+		_, got, err := open(simfs.New(fs.Left()[0]), io.Discard)
+		if last := int(got.Snapshot.Index) + len(got.Entries); last != len(large) {
+			t.Fatalf("the log ends at %d, %v", last, err)
 		}
 	}
 	starts := wal.Records(fs.Left()[0][wal.NameOf(2)])

@@ -144,8 +144,6 @@ func (c *contents) classifyTail(f View, path string, why error) error {
 		return &DamageError{path, c.end, why.Error()}
 	case errors.Is(why, io.EOF):
 		return nil
-	case errors.As(why, &movedError{}):
-		return &DamageError{path, c.end, why.Error()}
 	}
 	if isPadding, err := onlyZeros(f, c.end, c.size); err != nil {
 		return withPath(path, err)
@@ -158,7 +156,7 @@ func (c *contents) classifyTail(f View, path string, why error) error {
 	}
 	if mayBeTorn, err := c.mayBeTorn(f); err != nil {
 		return withPath(path, err)
-	} else if !mayBeTorn && c.end >= c.sealed { // otherwise checkSealed has the better evidence
+	} else if !mayBeTorn {
 		return &DamageError{path, c.end, c.torn + ", and a torn write would have left zeros"}
 	}
 	return nil

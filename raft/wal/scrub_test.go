@@ -20,6 +20,8 @@ func TestScrubReadsTheFileAgainAndAgain(t *testing.T) {
 
 	outdated := s.Scrub()
 	must(t, s.Write(update{Snapshot: snapshot(4, 1)}), outdated(), s.Scrub()())
+	must(t, s.Close())
+	wantError(t, s.Rewrite(), "closed")
 }
 
 func TestScrubReportsWhatCannotBeRead(t *testing.T) {

@@ -14,13 +14,16 @@ import (
 
 func TestChangedStateIsWrittenTwice(t *testing.T) {
 	for _, u := range []update{{HardState: hard(2, "n2")}, {Lives: 2}, {LeaseFree: new(false)}} {
+		u.Entries = entries(1, 1, 2) // which need no end mark
 		h := history{updates: []update{{LeaseFree: new(true)}, u}}
 		fs, s := h.run(t, 1)
 		firstCopy := int(s.Size())
 		must(t, s.Write(u), s.Sync())
 		image := fs.Left()[0]
 		image[wal.NameOf(1)][firstCopy] = 0
-		wantDurable(t, simfs.New(image), h.states()[2])
+		want := h.states()[2]
+		want.Entries = nil
+		wantDurable(t, simfs.New(image), want)
 	}
 }
 

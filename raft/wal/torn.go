@@ -65,11 +65,10 @@ func (c *contents) mayBeTorn(f io.ReaderAt) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	if record[length-1] == 0 && record[length] == 0 {
-		return true, nil
-	}
 	written, err := c.markedZeros(f, c.end+length)
-	return zeroSectors(record[:length], c.end) > written, err
+	lacksSector := zeroSectors(record[:length], c.end) > written
+	lacksEnd := record[length-1] == 0 && record[length] == 0
+	return lacksSector || lacksEnd, err
 }
 
 // markedZeros returns the number in the end mark at an offset, or zero if there is none.
