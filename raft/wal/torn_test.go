@@ -25,8 +25,10 @@ type lastBatch struct {
 
 // drawLastBatch draws updates whose commands have zeros wherever a tear could leave some.
 func drawLastBatch(t *testing.T, random *rand.Rand) lastBatch {
-	parts := []string{"", "x", "\x00", "\x01", "text", strings.Repeat("\x00", 1100),
-		strings.Repeat("text", 200)}
+	parts := []string{
+		"", "x", "\x00", "\x01", "text", strings.Repeat("\x00", 1100),
+		strings.Repeat("text", 200),
+	}
 	var updates []update
 	for i := range raft.Index(1 + random.IntN(3)) {
 		e := raft.Entry{Index: i + 1, Term: 1, Request: core.RequestID{Node: "n1", Seq: 1}}
