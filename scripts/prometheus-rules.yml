@@ -85,6 +85,14 @@ groups:
           summary: "The disk of {{ $labels.instance }} has a problem: {{ $labels.trouble }}."
           description: maelraft status has the cause; see docs/cluster/troubleshooting.md.
 
+      - alert: MaelraftDiskRepaired
+        expr: increase(maelraft_disk_repairs_total[1h]) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has repaired its damaged log."
+          description: Check its disk; see docs/cluster/troubleshooting.md.
+
       - alert: MaelraftSnapshotFailing
         expr: maelraft_snapshot_failing == 1
         for: 1m

@@ -48,7 +48,8 @@ func (r *Replica[C, R]) scrub(now time.Duration) error {
 func (r *Replica[C, R]) noteDamage(err error) {
 	if r.repairs.damage.CompareAndSwap(nil, &err) {
 		r.health.log.Error("STORAGE DAMAGED: this node writes its data again from memory; "+
-			"do not stop it until it has done so", "error", err)
+			"do not kill it until it has done so", "error", err)
+		r.verifyAt = 0 // the repair begins in this turn
 	}
 	if r.size.stored.Load() > 0 {
 		r.Node.ReplaceSnapshot()

@@ -29,12 +29,13 @@ func (s *Storage) Scrub() func() error {
 			return withPath(path, err)
 		}
 		defer f.Close()
+		stop := min(*at+scrubBytes, end) // the zeros after the end must stay cached for appends
 		if real, isReal := f.(*file); isReal {
-			dropCache(real.File, *at, scrubBytes)
+			dropCache(real.File, *at, stop-*at)
 		}
 		var body []byte
 		source := &readAhead{file: f, size: end}
-		for stop := min(*at+scrubBytes, end); *at < stop; {
+		for *at < stop {
 			if _, body, err = readRecord(source, end, l, *at, body); err != nil {
 				return fmt.Errorf("wal: %s is damaged at byte %d: %w", path, *at, err)
 			}

@@ -6,7 +6,7 @@ import (
 	"io"
 )
 
-// The end of a file cannot prove how long the file was: damage there looks like a torn write, and a
+// The end of a file cannot prove how long the file was: zeros there look like a torn write, and a
 // lost end leaves no trace. So two records near the start of the file, the seals, state how much of
 // it is durable. Each batch overwrites one of them with the length at the previous sync, and the
 // batch's own sync covers that write. The statement is true whichever of the two writes a power cut

@@ -58,14 +58,14 @@ func (s *Storage) Stage(snapshot raft.Snapshot) error {
 }
 
 // begin registers a new draft, and returns the numbers for its name. The generation is zero if no
-// draft is needed: the storage is closed, or its snapshot is at least as new.
+// draft is needed: the storage is closed, or its snapshot is newer.
 func (g *stage) begin(snapshot raft.Index) (generation uint64, number int, err error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	switch {
 	case g.closed:
 		return 0, 0, ErrClosed
-	case snapshot <= g.snapshot:
+	case snapshot < g.snapshot:
 		return 0, 0, nil
 	}
 	g.running.Add(1)

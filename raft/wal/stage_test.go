@@ -255,7 +255,7 @@ func TestDraftIsDiscardedWhenFull(t *testing.T) {
 	}
 }
 
-// A snapshot that is no newer than the current generation's is not staged.
+// A snapshot that is older than the current generation's is not staged.
 func TestOldSnapshotIsNotStaged(t *testing.T) {
 	fs := simfs.New(whole(t))
 	s, _, err := open(fs, io.Discard)
@@ -263,7 +263,7 @@ func TestOldSnapshotIsNotStaged(t *testing.T) {
 		t.Fatal(err)
 	}
 	before := fs.Steps
-	if err := s.Stage(*snapshot(20, 3)); err != nil || fs.Steps != before {
+	if err := s.Stage(*snapshot(19, 3)); err != nil || fs.Steps != before {
 		t.Errorf("%d steps, %v", fs.Steps-before, err)
 	}
 }

@@ -79,7 +79,7 @@ func (s *site) inspect(n *node, flags ...string) string {
 }
 
 // sealedLengths returns how much of each member's log is known to be durable, once it has all
-// writes. Damage beyond that looks like a torn write.
+// writes. Zeros beyond that look like a torn write.
 func (s *site) sealedLengths() (lengths []int) {
 	for _, n := range s.members {
 		s.readEventually(n)

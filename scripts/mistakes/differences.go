@@ -173,9 +173,9 @@ func (s *site) awaitDifference() {
 func (s *site) recoverFromDifference(fixed version) {
 	s.awaitDifference()
 	s.awaitReport("Stop the clients",
-		"run backup with the address of the member whose state you keep",
+		"take a backup of each state",
 		"fix the service",
-		"restore all members from that backup, into new directories")
+		"restore all members from one backup, into new directories")
 
 	s.begin("keep one state")
 	resume := s.stopClients()

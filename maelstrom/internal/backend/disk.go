@@ -32,7 +32,7 @@ func (d *Disk) String() string {
 	case DiskFull:
 		what = "is full"
 	case DiskDamaged:
-		what = "has damaged data, so do not stop the node until it has repaired that"
+		what = "has damaged data, so do not stop the node before its repair"
 	case DiskSnapshot:
 		what = "takes no snapshot, so the log grows"
 	default: // of a later release

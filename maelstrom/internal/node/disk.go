@@ -1,6 +1,10 @@
 package node
 
 import (
+	"context"
+	"fmt"
+	"time"
+
 	official "github.com/jepsen-io/maelstrom/demo/go"
 
 	"maelraft/maelstrom/internal/backend"
@@ -23,6 +27,21 @@ func (n *Node) disk() *backend.Disk {
 		return nil
 	}
 	return &backend.Disk{Trouble: string(t.Kind), Dir: n.dataDir(), Cause: t.Err.Error()}
+}
+
+// unrepaired returns an error if the node's log is known to be damaged.
+func (n *Node) unrepaired() error {
+	if t := n.replica.Trouble(); t.Kind == driver.StorageDamaged {
+		return fmt.Errorf("the node could not repair its log, and will not start again: %w", t.Err)
+	}
+	return nil
+}
+
+// awaitRepair keeps a node that stops from taking the only intact copy of its data with it.
+func (n *Node) awaitRepair(ctx context.Context) {
+	for n.unrepaired() != nil && ctx.Err() == nil {
+		time.Sleep(10 * time.Millisecond)
+	}
 }
 
 // waitsForHungDisk reports whether a request would wait for a disk that hangs. Such a request is

@@ -1,12 +1,14 @@
 package node
 
 import (
+	"errors"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"maelraft/maelstrom/internal/backend"
+	"maelraft/raft"
 	"maelraft/raft/driver"
 )
 
@@ -67,5 +69,43 @@ func TestDiskProblemsHaveTheNamesOfTheDriver(t *testing.T) {
 		if diskProblems[i] != string(kind) {
 			t.Errorf("%q is not %q", diskProblems[i], kind)
 		}
+	}
+}
+
+// rottenDisk is damaged, and has no room for a repair until a time.
+type rottenDisk struct {
+	memory
+	fullUntil time.Time
+	repaired  atomic.Bool
+}
+
+func (d *rottenDisk) Scrub() func() error {
+	if d.repaired.Load() {
+		return func() error { return nil }
+	}
+	return func() error { return errors.New("rot") }
+}
+
+func (d *rottenDisk) Rewrite() error {
+	if time.Now().Before(d.fullUntil) {
+		return raft.ErrFull
+	}
+	d.repaired.Store(true)
+	return nil
+}
+
+func TestStopWaitsForARepairOrFails(t *testing.T) {
+	for full, fails := range map[time.Duration]bool{5 * time.Second: false, time.Hour: true} {
+		synctest.Test(t, func(t *testing.T) {
+			disk := &rottenDisk{fullUntil: time.Now().Add(full)}
+			n := newSoleMember(t, counterService(&counter{}), disk)
+			n.Start()
+			time.Sleep(4500 * time.Millisecond)
+			n.Drain()
+			if err := n.Close(); (err != nil) != fails {
+				t.Errorf("full for %v: got %v", full, err)
+			}
+			time.Sleep(time.Second) // until awaitRepair has ended
+		})
 	}
 }

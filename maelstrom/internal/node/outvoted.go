@@ -3,6 +3,7 @@ package node
 import (
 	official "github.com/jepsen-io/maelstrom/demo/go"
 
+	"maelraft/internal/base/jsontype"
 	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/node/request"
 )
@@ -13,10 +14,11 @@ import (
 var refusedAsOutvoted = request.Rejected(official.TemporarilyUnavailable,
 	"not executed: "+backend.OutvotedText+"; ask another node")
 
-// canBeOutvoted reports whether another hash proves another state. A service's own encoding may
-// give equal states different bytes.
+// canBeOutvoted reports whether another hash proves another state. A service's own encoding of
+// its machine or of its stored results may give equal states different bytes.
 func (n *Node) canBeOutvoted() bool {
-	return n.cfg.Service.canonicalState || n.source.IsCanonical()
+	s := &n.cfg.Service
+	return s.canonicalState || n.source.IsCanonical() && jsontype.IsCanonical(s.results.Type)
 }
 
 // unlessOutvoted withholds the outcome of a request if the node has been outvoted since it began.

@@ -15,6 +15,7 @@ import (
 
 	"maelraft/internal/testkit/short"
 	"maelraft/maelstrom/internal/backend"
+	"maelraft/maelstrom/internal/node/backup"
 	"maelraft/maelstrom/internal/node/compare"
 	"maelraft/maelstrom/service"
 )
@@ -36,7 +37,8 @@ func tillService(price func() int) service.Service[addition, addition] {
 	return counterService(&till{price: price})
 }
 
-func ten() int { return 10 }
+func ten() int        { return 10 }
+func ninetyNine() int { return 99 }
 
 // inTills runs a test after one sale, for which one node has taken its own price.
 func inTills(t *testing.T, odd string, price func() int, test func(*servedNodes)) {
@@ -65,7 +67,7 @@ func (c *servedNodes) wantCodes(want ...int) {
 }
 
 func TestOutvotedLeaderRefusesOnlyClients(t *testing.T) {
-	inTills(t, "n1", func() int { return 99 }, func(c *servedNodes) {
+	inTills(t, "n1", ninetyNine, func(c *servedNodes) {
 		time.Sleep(5 * time.Second) // for a regular comparison
 		c.wantCodes(11, 0, 0)
 		n1 := c.node("n1")
@@ -76,8 +78,13 @@ func TestOutvotedLeaderRefusesOnlyClients(t *testing.T) {
 		if r := submit(c.node("n2"), "c2", 1, `{"type":"add","N":2}`); r.IsError() {
 			c.t.Errorf("a write through its log: %+v", r)
 		}
-		if _, err := n1.Backup(time.Second); err != nil {
-			c.t.Error(err)
+		var saved bytes.Buffer
+		write, err := n1.Backup(time.Second)
+		if err == nil {
+			err = write(&saved)
+		}
+		if summary, _ := backup.Verify(&saved); !strings.Contains(summary.String(), "majority") {
+			c.t.Errorf("a backup: %v, %v", summary, err)
 		}
 		if r := submit(n1, "c2", 2, `{"type":"barrier"}`); r.IsError() { // it precedes a change
 			c.t.Errorf("a barrier: %+v", r)
@@ -86,7 +93,6 @@ func TestOutvotedLeaderRefusesOnlyClients(t *testing.T) {
 }
 
 func TestOutvotedNodeServesOnceItAgrees(t *testing.T) {
-	ninetyNine := func() int { return 99 }
 	inTills(t, "n3", ninetyNine, func(c *servedNodes) {
 		c.want("differs")
 		c.wantCodes(0, 0, 11)
@@ -116,6 +122,26 @@ func TestOwnSnapshotIsOutvotedOnlyIfBuiltIn(t *testing.T) {
 		time.Sleep(10 * time.Second)
 		c.wantCodes(0, 0, 11)
 	})
+}
+
+// echoing is stored by the library, and returns its command.
+type echoing[C any] struct{ Last int }
+
+func (*echoing[C]) Apply(c C) C { return c }
+func (*echoing[C]) Query(c C) C { return c }
+
+func canBeOutvotedWith[C any](t *testing.T) bool {
+	return newSoleMember(t, service.Service[C, C]{
+		Name: "echo", New: func() service.Machine[C, C] { return &echoing[C]{} },
+		Ops: map[string]service.Kind{"echo": service.Write},
+	}, &memory{}).canBeOutvoted()
+}
+
+// The hash includes the stored results.
+func TestResultThatEncodesItselfIsNotOutvoted(t *testing.T) {
+	if !canBeOutvotedWith[addition](t) || canBeOutvotedWith[struct{ Sum *split }](t) {
+		t.Error("the type of the result does not decide")
+	}
 }
 
 func TestRequestsInFlightGetNoReplyFromAnOutvotedState(t *testing.T) {

@@ -35,8 +35,8 @@ func (n *Node) remedy(cause error) string {
 			"that can restore the snapshot"
 	case isLogLost(cause):
 		advice := backend.Advice(n.cfg.CannotJoin || !n.cfg.IsDynamic())
-		return "A restart cannot bring the log back, and ends the process that may hold its last " +
-			"copy, which 'backup --allow-stale' saves. Instead, " + advice
+		return "A restart cannot bring the log back. Before you stop the node, save its state " +
+			"with 'backup --allow-stale'. Then " + advice
 	case errors.Is(cause, driver.ErrStorage):
 		return "Repair the disk, and restart the node. If no other node has the data, first save " +
 			"it with 'backup --allow-stale'"

@@ -2,6 +2,7 @@ package operator
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -13,6 +14,7 @@ import (
 	"maelraft/internal/base/cli"
 	"maelraft/internal/base/memory"
 	"maelraft/internal/base/printable"
+	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/node"
 	"maelraft/maelstrom/internal/node/backup"
 	"maelraft/maelstrom/internal/node/builtin"
@@ -101,7 +103,7 @@ func (c BackupCommand) download(ctx context.Context, out *output) error {
 		return cli.BadArguments(err)
 	}
 	var failures []error
-	for _, r := range remotes {
+	for _, r := range soundFirst(remotes) {
 		defer r.Close()
 		err := r.Err
 		if err == nil {
@@ -116,6 +118,21 @@ func (c BackupCommand) download(ctx context.Context, out *output) error {
 		}
 	}
 	return errors.Join(failures...)
+}
+
+// soundFirst moves the nodes to the end whose state may be stale, or differs from the majority's.
+func soundFirst(remotes []*transport.Remote) (sound []*transport.Remote) {
+	var doubtful []*transport.Remote
+	for _, r := range remotes {
+		var status backend.Status
+		_ = json.Unmarshal(r.Status.Own, &status) // a node without one fails its backup
+		if status.Failed || status.Outvoted {
+			doubtful = append(doubtful, r)
+		} else {
+			sound = append(sound, r)
+		}
+	}
+	return append(sound, doubtful...)
 }
 
 // readDirectory writes a backup of a stopped node's snapshot and whole log.

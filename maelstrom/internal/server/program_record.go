@@ -2,6 +2,7 @@ package server
 
 import (
 	"fmt"
+	"os"
 	"path/filepath"
 
 	"maelraft/internal/base/datadir"
@@ -29,7 +30,8 @@ func (o Options) recordProgram(isNew bool) (undo func() error, err error) {
 	state, err := datadir.Read(dir, file, &last)
 	isStored := err == nil && state != datadir.Missing
 	if !isStored { // release 12 wrote no record, and damage here must not stop a durable program
-		last = programRecord{HasRun: !isNew, HadDirectory: current.HadDirectory}
+		_, err := os.Stat(o.NodeDir())
+		last = programRecord{HasRun: !isNew, HadDirectory: err == nil}
 	}
 	if err := o.checkProgram(last); err != nil {
 		return nil, err
@@ -49,8 +51,8 @@ func (o Options) checkProgram(last programRecord) error {
 		return nil
 	case !last.HadDirectory:
 		return fmt.Errorf("%s has run in %s without --data-flag, so it would return without its "+
-			"votes and its log. Pass --restart if the program needs no data, or start a new "+
-			"cluster with another --data-dir", o.ID, datadir.Absolute(o.parentDir()))
+			"data. Pass --restart if the program needs none, or start a new cluster with "+
+			"--data-flag and another --data-dir", o.ID, datadir.Absolute(o.parentDir()))
 	case o.DataFlag == "":
 		return fmt.Errorf("%s has run with its data in %s, and would return without that. Pass "+
 			"--data-flag again, or --restart if the program needs no data",

@@ -1,6 +1,10 @@
 package server
 
-import "testing"
+import (
+	"os"
+	"path/filepath"
+	"testing"
+)
 
 func TestProgramDoesNotReturnWithoutItsData(t *testing.T) {
 	plain := Options{}
@@ -18,11 +22,15 @@ func TestProgramDoesNotReturnWithoutItsData(t *testing.T) {
 		"a forgotten flag":         {[]Options{durable}, plain, true},
 		"no record":                {nil, plain, true},
 		"no record, but directory": {nil, durable, false},
+		"no record, a late flag":   {nil, durable, true},
 		"a directory since a --restart": {
 			[]Options{plain, {DataFlag: "--dir", Restart: new(true)}}, durable, false,
 		},
 	} {
 		dir := t.TempDir()
+		if name == "no record, but directory" {
+			must(t, os.Mkdir(filepath.Join(dir, "n1"), 0o700))
+		}
 		start := func(o Options, isNew bool) error {
 			o.ID, o.Bin, o.DataDir = "n1", "program", dir
 			_, err := o.recordProgram(isNew)

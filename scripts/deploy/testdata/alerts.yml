@@ -138,6 +138,8 @@ tests:
     input_series:
       - {series: 'maelraft_disk_trouble{job="bad",trouble="full"}', values: 1x10}
       - {series: 'maelraft_disk_trouble{job="good",trouble="full"}', values: 0x10}
+      - {series: 'maelraft_disk_repairs_total{job="bad"}', values: 0 1x9}
+      - {series: 'maelraft_disk_repairs_total{job="good"}', values: 1x10}
       - {series: 'maelraft_snapshot_failing{job="bad"}', values: 1x10}
       - {series: 'maelraft_snapshot_failing{job="good"}', values: 0x10}
       - {series: 'maelraft_compared_members{job="bad",verdict="differs"}', values: 1x10}
@@ -154,6 +156,7 @@ tests:
         eval_time: 5m
         exp_samples:
           - {labels: '{alertname="MaelraftDiskTrouble",job="bad"}', value: 1}
+          - {labels: '{alertname="MaelraftDiskRepaired",job="bad"}', value: 1}
           - {labels: '{alertname="MaelraftSnapshotFailing",job="bad"}', value: 1}
           - {labels: '{alertname="MaelraftReplicasDiffer",job="bad"}', value: 1}
           - {labels: '{alertname="MaelraftStateNearLimit",job="bad"}', value: 1}

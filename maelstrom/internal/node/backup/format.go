@@ -49,6 +49,8 @@ type Header struct {
 	Time time.Time `json:"time,omitzero"`
 	// Stale says that the node had left its cluster, so the state may lack acknowledged writes.
 	Stale bool `json:"stale,omitzero"`
+	// Outvoted says that the majority of the cluster had another state.
+	Outvoted bool `json:"outvoted,omitzero"`
 }
 
 // Summary describes a backup that has been read to its end, and is intact.
@@ -63,7 +65,10 @@ func (s Summary) String() string {
 	text := fmt.Sprintf("%s at index %d, %s, checksum %x",
 		s.Service, s.Index, size.Format(s.StateBytes), s.Checksum[:8])
 	if s.Stale {
-		text += " (possibly stale: from a node that had left its cluster)"
+		text += ", possibly stale"
+	}
+	if s.Outvoted {
+		text += ", not the state of the majority"
 	}
 	return text
 }

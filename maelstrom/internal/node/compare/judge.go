@@ -12,10 +12,9 @@ const (
 	// To replace a member is no way back: the new one replays the leader's log, and may differ again.
 	differenceRemedy = "The usual causes are an Apply that is not deterministic, a request that " +
 		"was sent before an upgrade was complete, and a Snapshot that omits state, or that encodes " +
-		"equal states differently, as gob can. The majority need not be right. Stop the clients, " +
-		"run backup with the address of the member whose state you keep, fix the service, and " +
-		"restore all members from that backup, into new directories. The backup lacks what Snapshot " +
-		"omits, so read that first."
+		"equal states differently, as gob can. The majority need not be right. Restart " +
+		"no node. Stop the clients, take a backup of each state, fix the service, and restore all " +
+		"members from one backup, into new directories (docs/cluster/troubleshooting.md)."
 	buildRemedy = "That is harmless if the builds encode the state differently. Otherwise the " +
 		"states differ. Compare reads at these members before you upgrade another, and take a " +
 		"backup at the one that is right. A comparison is certain only if all members run the " +
