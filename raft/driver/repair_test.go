@@ -330,6 +330,21 @@ func TestRepairWaitsForRoomAndFailsWithTheDisk(t *testing.T) {
 	}
 }
 
+func TestFailedCaptureReplacesNoSnapshot(t *testing.T) {
+	saved := raft.Saved{Term: 1, Snapshot: raft.Snapshot{Index: 1, Term: 1}}
+	saved.Snapshot.Config.Voters = alone.Members
+	n, err := raft.New(alone, saved, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	n.ReplaceSnapshot()
+	requested := n.Take(0).Capture
+	n.Captured(0, raft.Snapshot{})
+	if stored := n.Take(0).Snapshot; requested == nil || stored != nil {
+		t.Errorf("the node requests %v, and stores %v", requested, stored)
+	}
+}
+
 // Rewrite would have to read the damaged state.
 func TestStoredStateIsRepairedOnlyByASnapshot(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -350,9 +365,10 @@ func TestStaleBackupEndsWithinItsLimit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		storage := &disk{}
 		machine := &hooked{at: func(method string) {
-			if method == "Query" {
-				time.Sleep(time.Minute)
+			if method != "Query" {
+				t.Errorf("%s is called", method)
 			}
+			time.Sleep(time.Minute)
 		}}
 		d := startMachine(t, machine, options{Settings: alone, Storage: storage})
 		d.Query(0, time.Second, nil)
@@ -363,6 +379,6 @@ func TestStaleBackupEndsWithinItsLimit(t *testing.T) {
 		time.Sleep(time.Second)
 		_, _, err := d.StaleBackup(time.Second)
 		wantError(t, "beside a slow query", err, context.DeadlineExceeded)
-		time.Sleep(time.Minute) // it must not end again
+		time.Sleep(time.Minute)
 	})
 }

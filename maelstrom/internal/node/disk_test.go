@@ -2,6 +2,7 @@ package node
 
 import (
 	"errors"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -109,3 +110,23 @@ func TestStopWaitsForARepairOrFails(t *testing.T) {
 		})
 	}
 }
+
+func TestRefusedOperationsNameTheirCause(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newSoleMember(t, counterService(&counter{}), &lostDisk{})
+		if got := submit(n, "c1", -1, `{"type":"add","N":1}`); got.Code != 12 {
+			t.Errorf("with a negative msg_id: %+v", got)
+		}
+		n.Start()
+		time.Sleep(time.Second)
+		got := submit(n, "c1", 1, `{"type":"add","N":1}`).Append(nil, nil)
+		if !strings.Contains(string(got), "this node has failed") {
+			t.Errorf("at a failed node: %s", got)
+		}
+		_ = n.Close()
+	})
+}
+
+type lostDisk struct{ memory }
+
+func (*lostDisk) VerifyStored() error { return errors.New("gone") }
