@@ -62,9 +62,9 @@ func TestCrashPoints(t *testing.T) {
 	}{
 		{0, slices.Concat(script, elections[:8]), unstaged, 700, 4},
 		{0, slices.Concat(script, elections[:8]), 0, 750, 4},
-		{0, slices.Concat(script, elections[:8]), 2, 1300, 4},
-		{tight, slices.Concat(script, elections), unstaged, 1500, 16},
-		{tight, slices.Concat(script, elections), 0, 1600, 16},
+		{0, slices.Concat(script, elections[:8]), 2, 1200, 4},
+		{tight, slices.Concat(script, elections), unstaged, 1400, 16},
+		{tight, slices.Concat(script, elections), 0, 1500, 16},
 		{tight, slices.Concat(script, elections), 5, 1600, 16},
 	} {
 		t.Run(fmt.Sprintf("slack %d, staged %d ahead", c.slack, c.ahead), func(t *testing.T) {
