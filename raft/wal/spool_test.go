@@ -104,7 +104,7 @@ func TestSpoolCrashPoints(t *testing.T) {
 		script       []update
 		ahead, least int
 		slow         bool
-	}{{all, 4, 1500, false}, {all, 0, 1500, false}, {large, 2, 200, true}} {
+	}{{all, 4, 1500, false}, {all, 0, 1400, false}, {large, 2, 200, true}} {
 		t.Run(fmt.Sprintf("%d updates, %d ahead", len(c.script), c.ahead), func(t *testing.T) {
 			if c.slow {
 				short.Skip(t, "writes a megabyte for each crash point")

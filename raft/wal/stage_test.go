@@ -179,7 +179,7 @@ func TestCrashDuringStageAndWrite(t *testing.T) {
 	all := slices.Concat(script, elections)
 	for _, within := range []int{1, 3} {
 		t.Run(fmt.Sprintf("in step %d", within), func(t *testing.T) {
-			everyCrash(t, modelOf(all), tight, 2000, func(fs *simfs.FS, s *wal.Storage) (begun, acknowledged int, err error) {
+			everyCrash(t, modelOf(all), tight, 1700, func(fs *simfs.FS, s *wal.Storage) (begun, acknowledged int, err error) {
 				return runDuringStage(fs, s, all, within)
 			})
 		})

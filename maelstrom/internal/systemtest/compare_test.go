@@ -1,6 +1,7 @@
 package systemtest
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -11,6 +12,9 @@ import (
 	"maelraft/maelstrom/internal/operator"
 	"maelraft/maelstrom/service"
 	"maelraft/maelstrom/transport"
+	"maelraft/raft"
+	"maelraft/raft/wal"
+	"maelraft/scripts/rig"
 )
 
 // exitCodeOfCompare starts a node for each initial state, and runs status --compare once they
@@ -62,4 +66,29 @@ func TestExitCodeOfStatusCompare(t *testing.T) {
 			}
 		})
 	}
+}
+
+// One log has another value under correct checksums.
+func TestBuiltInStoreThatDiffersRefusesClients(t *testing.T) {
+	short.Skip(t, "runs a cluster in real time")
+	t.Parallel()
+	s := newSite(t, three...)
+	s.node.SnapshotEntries, s.node.MinElectionTimeout = 0, 1000
+	s.start(three...)
+	s.must(rig.Until(operator.StatusCommand{Addresses: s.peers[:1]}.Run))
+	s.want("n3", `{"type":"write","key":1,"value":"right"}`, "write_ok")
+	s.stop("n3")
+	disk, err := wal.Open(s.logOf("n3"))
+	s.must(err)
+	saved, err := disk.Load()
+	for i, e := range saved.Entries {
+		saved.Entries[i].Command = bytes.ReplaceAll(e.Command, []byte("right"), []byte("wrong"))
+	}
+	s.must(errors.Join(err, disk.Write(raft.Update{Entries: saved.Entries}), disk.Close()))
+	s.start("n3")
+	_ = s.await("n3", func(status transport.Status) bool {
+		_ = operator.StatusCommand{Addresses: s.peers[:1], Compare: true}.Run()
+		return bytes.Contains(status.Own, []byte(`"outvoted":true`))
+	}).Close()
+	s.want("n3", `{"type":"read","key":1}`, `"code":11`)
 }
