@@ -49,7 +49,8 @@ func (s *site) wantStaleBackup() {
 	saved, err := os.ReadFile(file)
 	s.must(err)
 	summary, err := backup.Verify(bytes.NewReader(saved))
-	if !strings.Contains(summary.String(), "possibly stale") || !bytes.Contains(saved, []byte("kept")) {
+	isMarked := strings.Contains(summary.String(), "possibly stale")
+	if !isMarked || !bytes.Contains(saved, []byte("kept")) {
 		s.t.Errorf("the backup is %v, %v", summary, err)
 	}
 }
