@@ -187,6 +187,10 @@ func TestFaultsOfDisksInRealTime(t *testing.T) {
 			out, o := &bytes.Buffer{}, journalOptions(t, c.habit, c.plan)
 			o.FinalReads = !strings.Contains(c.plan, "slow-disk") || c.want == checker.Invalid
 			r, err := series.Test(t.Context(), o, out)
+			for attempt := 1; r.Busy != "" && attempt < 3; attempt++ { // that excuses the node
+				out.Reset()
+				r, err = series.Test(t.Context(), o, out)
+			}
 			if err != nil || r.Verdict != c.want {
 				t.Fatalf("got %s, %v; want %s\n%s", r.Verdict, err, c.want, out)
 			}
