@@ -31,13 +31,10 @@ func (n *Nemesis) activeFaults() (all []Active) {
 			e.id = len(n.phases) + 1 // a phase starts at most one fault
 		}
 		a := Active{
-			ID: e.id, Name: e.Fault, Nodes: members.SortedSet(n.hit(e)),
+			ID: e.id, Name: e.line.Fault, Nodes: members.SortedSet(n.hit(e)),
 			Links: e.describeLinks(n.Nodes),
 		}
-		if e.line == 0 && e.Fault != Pause { // see describeLinks
-			a.Name, _ = e.effect(n.Nodes)
-		}
-		if e.share > 0 || e.delay > 0 {
+		if e.share() > 0 || e.line.Delay > 0 {
 			a.Value = strings.TrimPrefix(e.Kind, e.Fault+" ")
 		}
 		all = append(all, a)
@@ -53,7 +50,7 @@ func (e *episode) describeLinks(nodes []string) string {
 	case e.isEmpty():
 		return "no link"
 	case len(e.Links) > 0:
-		return "links " + nameLinks(e.resolved, "")
+		return "links " + nameLinks(e.line, "")
 	case len(e.Grudge) > 0:
 		return e.Grudge.Words(nodes)
 	case e.Loss || e.Duplicate || e.Reorder:

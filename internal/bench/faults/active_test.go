@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -53,11 +52,7 @@ func TestActiveHasTheNameOfTheStoredPlan(t *testing.T) {
 	nodes := protocol.Names(5)
 	for _, name := range Names {
 		n := disturb(t, nodes, func(n *Nemesis) {
-			var running sync.WaitGroup
-			for _, d := range NewDisturbances([]string{name}, nodes, 300*time.Millisecond, 1) {
-				running.Go(func() { n.Run(context.Background(), d) })
-			}
-			running.Wait()
+			n.Play(context.Background(), Program{Drawn: []string{name}, Interval: time.Second / 3})
 		})
 		all, lines := started(n.Record()), n.Drawn()
 		if len(all) != len(lines) {

@@ -49,14 +49,14 @@ func TestNoSyncStaysHeldWhenTheLoadEndsBeforeItsCut(t *testing.T) {
 	paced := Window{PacesCuts: true}
 	run := func(w Window) func(context.Context, *Nemesis) {
 		return func(ctx context.Context, n *Nemesis) {
-			n.Run(ctx, n.Schedules([]string{PowerCut}, time.Second, w, 1)[0])
+			n.Play(ctx, Program{Drawn: []string{PowerCut}, Interval: time.Second, First: w, Seed: 1})
 		}
 	}
 	for name, c := range map[string]struct {
 		act func(context.Context, *Nemesis)
 		end time.Duration
 	}{
-		"planned": {func(ctx context.Context, n *Nemesis) { n.Play(ctx, plan, 1) }, 900},
+		"planned": {func(ctx context.Context, n *Nemesis) { n.Play(ctx, Program{Plan: plan, Seed: 1}) }, 900},
 		"drawn":   {run(window), 900},
 		"paced":   {run(paced), 1050},
 	} {
@@ -86,7 +86,7 @@ func servePaced(t *testing.T, nodes []string, until time.Duration, seed uint64) 
 			}
 		}()
 		window := Window{Earliest: time.Second, Latest: 3 * time.Second, PacesCuts: true}
-		n.Run(ctx, n.Schedules([]string{PowerCut}, 2*time.Second, window, seed)[0])
+		n.Play(ctx, Program{Drawn: []string{PowerCut}, First: window, Seed: seed})
 	})
 }
 
@@ -115,7 +115,7 @@ func TestPacedCutsAreFrequentAndTheirPlanRepeatsThem(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		again := disturb(t, nodes, func(n *Nemesis) { n.Play(context.Background(), plan, seed) })
+		again := disturb(t, nodes, func(n *Nemesis) { n.Play(context.Background(), Program{Plan: plan, Seed: seed}) })
 		if got, want := cutsIn(again), cutsIn(n); !slices.Equal(got, want) {
 			t.Errorf("seed %d:\ngot  %q\nwant %q", seed, got, want)
 		}

@@ -18,7 +18,7 @@ type event struct {
 	*episode
 	nodes  []string // the whole cluster
 	hit    []string // the nodes that the fault has killed, paused or slowed down
-	leader string   // the node that led when the fault started, or ""
+	leader string   // the node that led when the fault started; "" at its end
 }
 
 // eventText words an event.
@@ -53,7 +53,7 @@ func fixed(text string) eventText { return func(event) string { return text } }
 func withTargets(verb string) eventText {
 	return func(e event) string {
 		if len(e.Links) > 0 {
-			return verb + " the links " + nameLinks(e.resolved, e.leader)
+			return verb + " the links " + nameLinks(e.line, e.leader)
 		}
 		return verb + " " + nameAll(e.hit, e.leader)
 	}
@@ -65,7 +65,7 @@ func onLinks(text string) eventText {
 		if len(e.Links) == 0 {
 			return text
 		}
-		return text + " on the links " + nameLinks(e.resolved, e.leader)
+		return text + " on the links " + nameLinks(e.line, e.leader)
 	}
 }
 
@@ -99,7 +99,7 @@ func describeCut(e event) string {
 			other = near
 		}
 		if !slices.Equal(members.SortedSet(unheard[id]), other) {
-			if e.line > 0 { // its kind says nothing about the links
+			if e.isPlanned() { // its kind says nothing about the links
 				return "cut some links: " + e.Grudge.Words(nodes)
 			}
 			return fmt.Sprintf("cut some links between nodes (%s)", e.Kind)

@@ -1,7 +1,6 @@
 package faults
 
 import (
-	"context"
 	"math"
 	"math/rand/v2"
 	"slices"
@@ -54,16 +53,6 @@ func (n *Nemesis) aim(e *episode, due time.Duration) <-chan struct{} {
 	n.aimed = append(n.aimed, e)
 	n.adjustDisks()
 	return hit
-}
-
-// holdUntil aims a power cut, and waits until it is due. It returns false if ctx is canceled first.
-func (n *Nemesis) holdUntil(ctx context.Context, e *episode, due time.Duration) bool {
-	n.aim(e, due)
-	if n.sleepTo(ctx, due) {
-		return true
-	}
-	n.unaim(e)
-	return false
 }
 
 // unaim lets the syncs end that are held for a power cut, which comes late or never.
@@ -149,7 +138,7 @@ func (n *Nemesis) delayOf(id string) (delay time.Duration) {
 	}
 	for _, e := range n.active {
 		if slices.Contains(e.slowDisk, id) {
-			delay = max(delay, e.delay)
+			delay = max(delay, e.line.Delay)
 		}
 	}
 	return delay

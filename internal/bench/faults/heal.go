@@ -26,7 +26,7 @@ func (n *Nemesis) KilledForGood(plan faultplan.Plan) []string {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.victims(func(e *episode) []string {
-		lasts := func(l faultplan.Line) bool { return l.Number == e.line && l.Until >= n.Limit }
+		lasts := func(l faultplan.Line) bool { return l.Number == e.line.Number && l.Until >= n.Limit }
 		if slices.ContainsFunc(plan, lasts) {
 			return e.Killed
 		}

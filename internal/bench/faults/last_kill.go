@@ -28,13 +28,8 @@ func (n *Nemesis) LastKill(drawn []string) (_ faultplan.Line, ok bool) {
 
 // KillAll plays a line that starts after the load. Heal restarts the nodes.
 func (n *Nemesis) KillAll(l faultplan.Line) {
-	e := &episode{
-		Fault: l.Fault, Kind: l.Fault + " " + hitAll, Killed: n.Nodes, FollowsLoad: true,
-		line: l.Number, cut: fullCut,
-	}
-	n.start(e, "")
+	e := newEpisode(l)
+	e.Kind, e.Killed, e.cut = l.Fault+" "+hitAll, n.Nodes, fullCut
+	n.start(e)
 	n.awaitExits(n.Nodes, nil)
-	if l.Number == 0 {
-		n.drawn = append(n.drawn, &drawnFault{episode: e, from: l.From, until: l.Until})
-	}
 }

@@ -20,48 +20,43 @@ const questionAhead = 20 * time.Millisecond
 // has election timeouts of up to 4 s.
 const maxLeaderWait = 5 * time.Second
 
-// nextLook returns when to look for a leader again, after none was known at a time. ok is false if
-// the fault, which should last from from to until, can wait no longer: it keeps at least half of
-// its time, so that it still matters.
-func (n *Nemesis) nextLook(at, from, until time.Duration) (next time.Duration, ok bool) {
-	next = at + max(n.Patient, questionAhead)
-	return next, next-from <= min((min(until, n.Limit)-from)/2, maxLeaderWait)
+// leaderWait returns for how long a fault may wait for a leader. It keeps at least half of its time,
+// so that it still matters.
+func (n *Nemesis) leaderWait(e *episode) time.Duration {
+	until := min(e.line.Until, n.Limit)
+	if faultplan.Kills(e.Fault) {
+		until = n.Limit // a kill has its effect even if the restart follows at once
+	}
+	return min((until-e.line.From)/2, maxLeaderWait)
 }
 
-// leaderFor returns the leader for the next fault of a schedule, or "", and when that fault is due.
-// One that needs the leader waits for an election.
-func (n *Nemesis) leaderFor(
-	ctx context.Context, d *schedule, from, fresh time.Duration,
-) (leader string, due time.Duration) {
-	leader, due = n.leader(from, fresh), from
-	for n.Strict && d.fault.needsLeader && leader == "" {
-		next, ok := n.nextLook(due, from, from+d.interval)
-		if !ok {
-			break
-		}
-		fresh = n.poll(ctx, next)
-		if !n.sleepTo(ctx, next) {
-			break
-		}
-		leader, due = n.leader(next, fresh), next
+// pollTime returns the least time in which the nemesis can find the leader.
+func (n *Nemesis) pollTime() time.Duration {
+	if len(n.Askers) == 0 {
+		return 0
 	}
-	return leader, due
+	return questionAhead
+}
+
+// pollUntil is wait, while the nodes are polled for a fault that is due then.
+func (p *player) pollUntil(at time.Duration) bool {
+	if len(p.Askers) > 0 && at != p.polledFor {
+		p.polledFor = at
+		p.beside.Go(func() { p.poll(p.ctx, at) })
+	}
+	return p.wait(at)
 }
 
 // poll asks for the nodes' status just before a fault that is due at the given time. It polls all
 // nodes twice: early enough for requests that queue behind delayed messages, and again just before
 // the fault. It returns before the fault is due. Concurrent faults share the replies, because a
-// client has only one request outstanding. The result is the time from which replies are fresh.
-func (n *Nemesis) poll(ctx context.Context, at time.Duration) (fresh time.Duration) {
-	fresh = max(n.Recorder.Now(), at-n.Patient)
-	if len(n.Askers) == 0 {
-		return fresh
-	}
+// client has only one request outstanding.
+func (n *Nemesis) poll(ctx context.Context, at time.Duration) {
 	for _, q := range []struct{ ahead, limit time.Duration }{
 		{n.Patient, n.Patient - questionAhead}, {questionAhead, questionAhead},
 	} {
 		if !n.sleepTo(ctx, at-q.ahead) {
-			return fresh
+			return
 		}
 		if n.asking.TryLock() {
 			if left := at - n.Recorder.Now() - (q.ahead - q.limit); left > 0 {
@@ -70,7 +65,6 @@ func (n *Nemesis) poll(ctx context.Context, at time.Duration) (fresh time.Durati
 			n.asking.Unlock()
 		}
 	}
-	return fresh
 }
 
 // leader returns the leader for a fault that is due, or "" if none is known. If the nodes answer
@@ -103,18 +97,6 @@ func (n *Nemesis) wasStopped(id string, from, until time.Duration) bool {
 		}
 	}
 	return false
-}
-
-// guessOf returns the Guess of a drawn fault that has not found the leader, or "". A kill or a
-// pause only draws the leader among other targets, so nothing is amiss if the nodes have none.
-func (n *Nemesis) guessOf(e *episode, at time.Duration) string {
-	if e.instead == "" {
-		return ""
-	}
-	if (faultplan.Kills(e.Fault) || e.Fault == Pause) && !n.haveLeaders() {
-		return ""
-	}
-	return guess(at, "a "+e.Fault, e.instead+" as the leader")
 }
 
 // haveLeaders reports whether the nodes answer status, or send Raft's messages.

@@ -1,6 +1,7 @@
 package faults
 
 import (
+	"cmp"
 	"context"
 	"math/rand/v2"
 	"slices"
@@ -8,6 +9,7 @@ import (
 
 	"maelraft/internal/bench/cluster/clock"
 	"maelraft/internal/bench/cluster/members"
+	"maelraft/internal/bench/faults/faultplan"
 	"maelraft/internal/bench/history"
 )
 
@@ -26,7 +28,7 @@ type ProcessFaults struct {
 	draws    *rand.Rand
 
 	// active has the faults whose next step is their end. Such a fault may have hit no node.
-	active map[string]*drawnFault
+	active map[string]*episode
 }
 
 // NewProcessFaults returns the schedule for the kills and pauses among some faults, and the other
@@ -42,41 +44,48 @@ func (n *Nemesis) NewProcessFaults(
 	return &ProcessFaults{
 		nemesis: n, names: names, interval: interval,
 		draws:  clock.Stream(seed, "nemesis", "processes"),
-		active: map[string]*drawnFault{},
+		active: map[string]*episode{},
 	}, others
 }
 
-// Run plays the schedule until the Limit of the nemesis, or until load is canceled. The first step
-// comes at once. A restart runs under test, and delays the next step until the nodes answer init.
-func (s *ProcessFaults) Run(test, load context.Context) {
-	n := s.nemesis
-	defer n.awaitExits(n.Nodes, nil)
-	var ready time.Duration // the end of the last restart
-	for at := time.Duration(0); ; at += clock.Gap(s.draws, s.interval) {
-		at = max(at, ready)
-		if at >= n.Limit || !n.sleepTo(load, at) {
-			return
-		}
+// play is the script of the schedule. The first step comes at once. A restart delays the next step
+// until the nodes have answered init.
+func (s *ProcessFaults) play(p *player) {
+	for at := time.Duration(0); p.wait(at.Truncate(tick)); at += clock.Gap(s.draws, s.interval) {
 		name := s.names[s.draws.IntN(len(s.names))]
-		f := s.active[name]
+		e := s.active[name]
 		switch {
-		case f == nil && name == Kill:
-			s.kill(at)
-		case f == nil:
-			s.pause(at)
+		case e == nil && name == Kill:
+			s.kill(p)
+		case e == nil:
+			s.pause(p)
 		case name == Kill:
-			f.until = at
-			s.start(test)
-			ready = n.Recorder.Now()
+			p.setEnd(e)
+			started := make(chan struct{})
+			p.beside.Go(func() {
+				s.start(cmp.Or(p.Test, p.ctx))
+				close(started)
+			})
+			if !p.await(func() bool { return isClosed(started) }) {
+				return
+			}
 		default:
-			f.until = at
-			s.resume(test)
+			p.setEnd(e)
+			s.resume(p.ctx)
 		}
+		at = max(at, p.at)
 	}
 }
 
+// setEnd gives the line of a fault its end, which is now.
+func (p *player) setEnd(e *episode) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	e.line.Until, e.isOver = p.at, true
+}
+
 // Heal ends all faults of the nemesis in Maelstrom's order: partitions, pauses, kills. Like
-// Maelstrom, it records the last two even if they are not active. Call it after Run has returned.
+// Maelstrom, it records the last two even if they are not active. Call it after Play has returned.
 func (s *ProcessFaults) Heal(ctx context.Context) {
 	n := s.nemesis
 	n.mu.Lock()
@@ -95,20 +104,20 @@ func (s *ProcessFaults) Heal(ctx context.Context) {
 	}
 }
 
-func (s *ProcessFaults) kill(at time.Duration) {
+func (s *ProcessFaults) kill(p *player) {
 	spec, targets := drawNodeSpec(s.draws, s.nemesis.Nodes)
 	s.record(history.NemesisKill, spec)
-	s.inject(&episode{Fault: Kill, Killed: targets}, at)
-	s.forgetPause(targets, at)
+	s.inject(p, Kill, targets)
+	s.forgetPause(targets, p.at)
 	s.record(history.NemesisKill, statuses(targets, history.Killed, nil, ""))
 }
 
 // pause has no effect on a killed node, not even after its restart.
-func (s *ProcessFaults) pause(at time.Duration) {
+func (s *ProcessFaults) pause(p *player) {
 	spec, targets := drawNodeSpec(s.draws, s.nemesis.Nodes)
 	killed := s.killed()
 	s.record(history.NemesisPause, spec)
-	s.inject(&episode{Fault: Pause, Paused: members.Without(targets, killed)}, at)
+	s.inject(p, Pause, members.Without(targets, killed))
 	s.record(history.NemesisPause, statuses(targets, history.Paused, killed, history.NotRunning))
 }
 
@@ -127,19 +136,20 @@ func (s *ProcessFaults) resume(ctx context.Context) {
 }
 
 // inject starts a fault. The nemesis does not learn of one that hits no node.
-func (s *ProcessFaults) inject(e *episode, at time.Duration) {
-	if e.isEmpty() {
-		s.active[e.Fault] = &drawnFault{episode: e}
-		return
+func (s *ProcessFaults) inject(p *player, fault string, nodes []string) {
+	e := newEpisode(faultplan.Line{Until: faultplan.End, Fault: fault, Targets: only(nodes...)})
+	s.active[fault] = e
+	if len(nodes) > 0 {
+		e.Kind += " " + hitOf(len(nodes), len(p.Nodes), false)
+		p.resolve(e, "")
+		p.begin(e)
 	}
-	e.Kind = e.Fault + " " + hitOf(len(e.Killed)+len(e.Paused), len(s.nemesis.Nodes), false)
-	s.active[e.Fault] = s.nemesis.startDrawn(e, at, "")
 }
 
 // end ends a fault, if it is active.
 func (s *ProcessFaults) end(ctx context.Context, name string) {
-	if f := s.active[name]; f != nil {
-		s.nemesis.End(ctx, f.episode)
+	if e := s.active[name]; e != nil {
+		s.nemesis.End(ctx, e)
 	}
 	delete(s.active, name)
 }
@@ -155,25 +165,25 @@ func (s *ProcessFaults) killed() []string {
 // forgetPause takes nodes that have just been killed out of the active pause, because their next
 // processes must run. The stored plan gets a pause for them that ends with the kill.
 func (s *ProcessFaults) forgetPause(killed []string, at time.Duration) {
-	n, ended := s.nemesis, s.active[Pause]
-	if ended == nil || !overlap(ended.Paused, killed) {
+	n, whole := s.nemesis, s.active[Pause]
+	if whole == nil || !overlap(whole.Paused, killed) {
 		return
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	whole := ended.episode // a Phase refers to it, so it must not change
-	over, rest := *whole, *whole
+	rest := *whole
 	rest.Paused = members.Without(whole.Paused, killed)
-	over.Paused = members.Without(whole.Paused, rest.Paused)
+	rest.line.Targets = only(rest.Paused...)
+	whole.line.Targets = only(members.Without(whole.Paused, rest.Paused)...)
+	whole.line.Until, whole.isOver = at, true
+	whole.ended.Time = n.Recorder.Now()
 	if i := slices.Index(n.active, whole); i >= 0 {
 		n.active[i] = &rest
 	}
-	s.active[Pause] = &drawnFault{episode: &rest, from: ended.from, until: ended.until}
+	s.active[Pause] = &rest
 	if !rest.isEmpty() {
-		n.drawn = append(n.drawn, s.active[Pause])
+		n.played = append(n.played, &rest)
 	}
-	ended.episode = &over
-	ended.until = at
 }
 
 // record notes the invocation or the completion of an operation of Jepsen's nemesis.

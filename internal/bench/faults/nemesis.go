@@ -14,6 +14,7 @@ import (
 	"maelraft/internal/bench/cluster/clock"
 	"maelraft/internal/bench/cluster/members"
 	"maelraft/internal/bench/cluster/network"
+	"maelraft/internal/bench/faults/faultplan"
 	"maelraft/internal/bench/history"
 	"maelraft/internal/bench/raft/raftmsg"
 )
@@ -79,9 +80,13 @@ type Nemesis struct {
 	Askers   []*members.Asker // status clients; empty if the leader is not tracked
 	Patient  time.Duration    // timeout of a status request
 	Fail     func(error)
-	// Strict makes faults happen as they were asked for: one that names the leader waits for one
-	// and hits no other node, and each random partition cuts a link.
+	// Strict makes faults happen as they were asked for: they wait for the leader that they name and
+	// for a write that they can lose, and each random partition cuts a link.
 	Strict bool
+	// HasState says that a kill shows nothing unless it lies between a write and a read.
+	HasState bool
+	// Sleep, if not nil, replaces clock.Sleep.
+	Sleep clock.Sleeper
 	// Overheard, if not nil, names the leader of nodes that do not answer status.
 	Overheard *raftmsg.Leadership
 	// Confirm, if not nil, returns an error if a kill or a pause has not taken effect. The test
@@ -94,22 +99,22 @@ type Nemesis struct {
 	Killed func()
 	// Disks must be set if a fault acts on the nodes' disks.
 	Disks disks
-	// Test, if not nil, is the context for restarting nodes. It outlives the context of Run if the
+	// Test, if not nil, is the context for restarting nodes. It outlives the context of Play if the
 	// nodes are needed afterward, because canceling an init would make the node reply to a closed
 	// client.
 	Test context.Context
 
 	asking   sync.Mutex // held while nodes are polled for the leader
 	mu       sync.Mutex
-	active   []*episode // in the order of their start
-	aimed    []*episode // the power cuts that are about to start
-	lagging  []string   // see Lag
-	starting []string   // restarted nodes that have not answered init yet
-	paused   []string   // nodes whose processes are stopped
-	phases   []Phase    // so far
-	drawn    []*drawnFault
-	attempts []*episode // the faults that were due so far, whether or not they have started
-	late     []lateStep
+	active   []*episode    // in the order of their start
+	aimed    []*episode    // the power cuts that are about to start
+	lagging  []string      // see Lag
+	starting []string      // restarted nodes that have not answered init yet
+	paused   []string      // nodes whose processes are stopped
+	phases   []Phase       // so far
+	played   []*episode    // in the order of their start
+	attempts []*episode    // the faults that were due, whether or not they have started
+	stopped  time.Duration // when Play has ended
 	// exited has a channel for the latest kill of each node. It is closed when that is complete.
 	exited map[string]chan struct{}
 }
@@ -122,19 +127,15 @@ func (n *Nemesis) Record() []Phase {
 }
 
 // start injects a fault and records it.
-func (n *Nemesis) start(e *episode, leader string) {
+func (n *Nemesis) start(e *episode) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	defer n.dropAim(e)
-	n.attempts = append(n.attempts, e)
-	if !n.awaitInit(e) {
-		return
-	}
 	if !n.confirm() { // a kill would remove the evidence against a pause
 		return
 	}
 	running := members.Without(e.Killed, n.down())
-	n.active = append(n.active, e)
+	n.active, n.played, e.isStarted = append(n.active, e), append(n.played, e), true
 	if len(e.Killed) > 0 {
 		n.kill(e, running)
 		n.mu.Unlock()
@@ -147,7 +148,7 @@ func (n *Nemesis) start(e *episode, leader string) {
 		return
 	}
 	if deferred := len(e.Paused) > 0 && len(n.hit(e)) == 0; !deferred {
-		n.change("start-"+e.Fault, e, n.hit(e), leader)
+		n.change("start-"+e.Fault, e, n.hit(e), e.leader)
 	}
 }
 
@@ -156,7 +157,8 @@ func (n *Nemesis) start(e *episode, leader string) {
 func (n *Nemesis) Kill(ctx context.Context, fault string, nodes ...string) (restart func()) {
 	kind := fault + " " + hitOf(len(nodes), len(n.Nodes), false)
 	e := &episode{Fault: fault, Kind: kind, Killed: nodes, cut: fullCut}
-	n.start(e, "")
+	e.line = faultplan.KillOfAll(fault) // it has no time to keep
+	n.start(e)
 	n.awaitExits(e.Killed, nil)
 	return func() { n.End(ctx, e) }
 }
@@ -186,6 +188,9 @@ func (n *Nemesis) started(id string) {
 	for _, e := range n.active {
 		if !slices.Contains(e.Paused, id) || n.Recorder.Now() >= n.Limit {
 			continue
+		}
+		if !e.recorded { // its nodes have had no time to lose before
+			e.length = min(e.line.Until, n.Limit) - n.Recorder.Now()
 		}
 		n.pause(id)
 		if n.confirm() {
@@ -265,18 +270,21 @@ func (n *Nemesis) change(event string, e *episode, hit []string, leader string) 
 	p.Include(w, n.Nodes)
 	p.Include(n.slowDisksAsWeather(), n.Nodes)
 	p.Links = n.namedLinks()
-	p.At = n.Recorder.Note(event, struct {
+	at := n.Recorder.Note(event, struct {
 		Kind   string              `json:"kind"`
 		Nodes  []string            `json:"nodes,omitempty"`
 		Grudge map[string][]string `json:"grudge,omitempty"`
 		Links  map[string][]string `json:"links,omitempty"`
 		Leader string              `json:"leader,omitempty"`
 		Line   int                 `json:"line,omitempty"`
-	}{e.Kind, hit, e.cuts().Lists(), e.Links.Lists(), p.Leader, e.line},
-		func() { n.Target.SetWeather(w) }).Time
+	}{e.Kind, hit, e.cuts().Lists(), e.Links.Lists(), p.Leader, e.line.Number},
+		func() { n.Target.SetWeather(w) })
+	p.At = at.Time
 	n.phases = append(n.phases, p)
 	if isFirst {
-		e.began = p.At
+		e.began = at
+	} else if p.Ends {
+		e.ended = at
 	}
 }
 
@@ -299,5 +307,21 @@ func set(ids []string) map[string]bool {
 }
 
 func (n *Nemesis) sleepTo(ctx context.Context, at time.Duration) bool {
-	return clock.Sleep(ctx, at-n.Recorder.Now())
+	sleep := n.Sleep
+	if sleep == nil {
+		sleep = clock.Sleep
+	}
+	return sleep(ctx, at-n.Recorder.Now())
+}
+
+// isStarting reports whether one of the nodes has been restarted, and has not answered init yet.
+func (n *Nemesis) isStarting(nodes []string) bool {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return overlap(nodes, n.starting)
+}
+
+// overlap reports whether two lists share a node.
+func overlap(nodes, others []string) bool {
+	return len(members.Without(nodes, others)) < len(nodes)
 }

@@ -161,9 +161,7 @@ func TestFaultsOverlap(t *testing.T) {
 			n := &Nemesis{Target: s, Disks: s, Nodes: nodes, Recorder: h, Limit: time.Minute}
 			n.Board = &members.Board{Now: h.Now}
 			var wg sync.WaitGroup
-			for _, d := range NewDisturbances(names, nodes, time.Second, seed) {
-				wg.Go(func() { n.Run(t.Context(), d) })
-			}
+			wg.Go(func() { n.Play(t.Context(), Program{Drawn: names, Interval: time.Second, Seed: seed}) })
 			done := make(chan struct{})
 			wg.Go(func() {
 				for {
@@ -229,7 +227,7 @@ func TestScheduleDependsOnSeed(t *testing.T) {
 			n := &Nemesis{
 				Target: &fakeCluster{}, Nodes: protocol.Names(5), Recorder: h, Limit: 40 * time.Second, Board: &members.Board{Now: h.Now}, Patient: 100 * time.Millisecond,
 			}
-			n.Run(t.Context(), NewDisturbances([]string{kind}, protocol.Names(5), 2*time.Second, seed)[0])
+			n.Play(t.Context(), Program{Drawn: []string{kind}, Interval: 2 * time.Second, Seed: seed})
 			var gaps time.Duration
 			phases := n.Record()[1:]
 			for i, p := range phases {
@@ -271,11 +269,8 @@ func TestHeal(t *testing.T) {
 			h := history.NewRecorder()
 			h.Begin()
 			n := &Nemesis{Target: s, Nodes: nodes, Recorder: h, Limit: 5 * time.Second, Board: &members.Board{Now: h.Now}}
-			var wg sync.WaitGroup
-			for _, d := range NewDisturbances([]string{Kill, Pause, Partition, Loss, Slow}, nodes, time.Second, seed) {
-				wg.Go(func() { n.Run(context.Background(), d) })
-			}
-			wg.Wait()
+			drawn := []string{Kill, Pause, Partition, Loss, Slow}
+			n.Play(t.Context(), Program{Drawn: drawn, Interval: time.Second, Seed: seed})
 			n.Heal(context.Background())
 			checkStage(t, n, s)
 			for _, id := range nodes {
@@ -303,9 +298,9 @@ func TestDeferredPauseIsRecordedWhenItStarts(t *testing.T) {
 		}
 		restart := n.Kill(t.Context(), Kill, "n0")
 		missed := &episode{Fault: Pause, Kind: "pause one", Paused: n.Nodes[:1]}
-		n.start(missed, "")
+		n.start(missed)
 		n.End(t.Context(), missed)
-		n.start(&episode{Fault: Pause, Kind: "pause all", Paused: n.Nodes}, "")
+		n.start(&episode{Fault: Pause, Kind: "pause all", Paused: n.Nodes})
 		restart()
 		if phases := n.Record(); !phases[2].StartsFault() || phases[4].StartsFault() {
 			t.Errorf("the pause does not count once: %+v", phases)
@@ -331,7 +326,7 @@ func TestNodeIsPausedThroughoutItsRecord(t *testing.T) {
 		}
 	})
 	n := &Nemesis{Target: s, Nodes: protocol.Names(1), Recorder: h}
-	n.start(&episode{Fault: Pause, Kind: "pause all", Paused: n.Nodes}, "")
+	n.start(&episode{Fault: Pause, Kind: "pause all", Paused: n.Nodes})
 	n.Heal(t.Context())
 }
 
@@ -342,7 +337,7 @@ func TestEmptyPartitionIsNotCounted(t *testing.T) {
 			Target: &fakeCluster{}, Nodes: protocol.Names(3), Recorder: history.NewRecorder(),
 		}
 		grudge := network.Split(n.Nodes[:cutOff], n.Nodes[cutOff:])
-		n.start(&episode{Fault: Partition, Kind: kindMinorityThird, Grudge: grudge}, "")
+		n.start(&episode{Fault: Partition, Kind: kindMinorityThird, Grudge: grudge})
 		if n.Record()[1].StartsFault() != want {
 			t.Errorf("a partition of %d nodes counts: %v", cutOff, !want)
 		}

@@ -17,18 +17,18 @@ func (n *Nemesis) weather() network.Weather {
 	}
 	for _, e := range n.active {
 		w.Grudge = w.Grudge.Union(e.Grudge)
-		usual := e.share == 0 && e.delay == 0
+		usual := e.share() == 0 && e.line.Delay == 0
 		if e.Loss {
-			w.Loss, w.LossShare = w.Loss || usual, max(w.LossShare, e.share)
+			w.Loss, w.LossShare = w.Loss || usual, max(w.LossShare, e.share())
 		}
 		if e.Duplicate {
-			w.Duplicate, w.DuplicateShare = w.Duplicate || usual, max(w.DuplicateShare, e.share)
+			w.Duplicate, w.DuplicateShare = w.Duplicate || usual, max(w.DuplicateShare, e.share())
 		}
 		if e.Reorder {
-			w.Reorder, w.ReorderShare = w.Reorder || usual, max(w.ReorderShare, e.share)
+			w.Reorder, w.ReorderShare = w.Reorder || usual, max(w.ReorderShare, e.share())
 		}
 		for _, id := range e.Slow {
-			w.Slow[id], w.SlowBy[id] = w.Slow[id] || usual, max(w.SlowBy[id], e.delay)
+			w.Slow[id], w.SlowBy[id] = w.Slow[id] || usual, max(w.SlowBy[id], e.line.Delay)
 		}
 		for src, dest := range e.Links.All() {
 			link := [2]string{src, dest}
@@ -40,10 +40,10 @@ func (n *Nemesis) weather() network.Weather {
 
 // addTo returns the combined effect of the episode and other faults on one of its Links.
 func (e *episode) addTo(f network.LinkFault) network.LinkFault {
-	f.Loss = f.Loss || e.Fault == Loss && e.share == 0
-	f.Slow = f.Slow || e.Fault == Slow && e.delay == 0
-	f.LossShare = max(f.LossShare, e.share)
-	f.SlowBy = max(f.SlowBy, e.delay)
+	f.Loss = f.Loss || e.Fault == Loss && e.share() == 0
+	f.Slow = f.Slow || e.Fault == Slow && e.line.Delay == 0
+	f.LossShare = max(f.LossShare, e.share())
+	f.SlowBy = max(f.SlowBy, e.line.Delay)
 	return f
 }
 
@@ -95,7 +95,7 @@ func (n *Nemesis) describe(e *episode, ends bool, hit []string, leader string) s
 		text = e.describeRestart(n.down())
 	}
 	switch {
-	case e.line == 0: // not from a plan
+	case !e.isPlanned():
 		return text
 	case e.isEmpty() && ends:
 		return text
@@ -106,8 +106,8 @@ func (n *Nemesis) describe(e *episode, ends bool, hit []string, leader string) s
 	}
 	for _, other := range n.active {
 		if ends && n.isContinuedBy(e, other, hit) {
-			text = fmt.Sprintf("ended, but line %d continues", other.line)
+			text = fmt.Sprintf("ended, but line %d continues", other.line.Number)
 		}
 	}
-	return fmt.Sprintf("line %d: %s", e.line, text)
+	return fmt.Sprintf("line %d: %s", e.line.Number, text)
 }

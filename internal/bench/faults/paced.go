@@ -1,12 +1,9 @@
 package faults
 
 import (
-	"cmp"
-	"context"
 	"time"
 
 	"maelraft/internal/bench/cluster/clock"
-	"maelraft/internal/bench/faults/disk"
 )
 
 // This file has the default schedule of power cuts. A crash bug may need many cuts, and no interval
@@ -26,23 +23,20 @@ const (
 	tearWait = 1500 * time.Millisecond
 )
 
-// runPaced cuts the power until the load is nearly over, or until ctx is canceled. The first cut
-// comes even if the nodes serve nothing.
-func (n *Nemesis) runPaced(ctx context.Context, d *schedule) {
-	if !n.sleepTo(ctx, d.start) {
+// pacedLines yields power cuts until the load is nearly over. The first does not depend on how many
+// requests the nodes serve.
+func (d *schedule) pacedLines(p *player, yield func(*episode) bool) {
+	margin := Margin(p.Limit)
+	if !p.wait(d.start.Truncate(tick)) || !p.awaitServed(d.requestsAfter(0), margin) {
 		return
 	}
-	margin := Margin(n.Limit)
-	n.awaitServed(ctx, d.requestsAfter(0), margin)
-	for cuts := 1; ctx.Err() == nil; cuts++ {
-		at, ok := n.cutBriefly(ctx, d)
-		if !ok {
+	for cuts := 1; ; cuts++ {
+		e := d.briefCut(p.at+p.pollTime(), p.Limit)
+		if !yield(e) || !p.awaitServed(d.requestsAfter(cuts), p.Limit) {
 			return
 		}
-		n.awaitServed(ctx, d.requestsAfter(cuts), n.Limit)
 		// The load should also show that the nodes have recovered from the last cut.
-		recovery := n.Recorder.Now() - at
-		if n.Recorder.Now()+min(2*recovery, margin) >= n.Limit {
+		if recovery := p.at - e.line.From; p.at+min(2*recovery, margin) >= p.Limit {
 			return
 		}
 	}
@@ -54,51 +48,20 @@ func (d *schedule) requestsAfter(cuts int) int {
 }
 
 // awaitServed waits until the nodes have served some more requests, but not beyond a time.
-func (n *Nemesis) awaitServed(ctx context.Context, requests int, until time.Duration) {
-	enough := n.Recorder.Served() + requests
-	for n.Recorder.Served() < enough && n.Recorder.Now() < until {
-		if !clock.Sleep(ctx, readyPoll) {
-			return
-		}
-	}
+func (p *player) awaitServed(requests int, until time.Duration) bool {
+	enough := p.Recorder.Served() + requests
+	return p.await(func() bool { return p.Recorder.Served() >= enough || p.at >= until })
 }
 
-// cutBriefly cuts the power at one of the next syncs, and waits until the nodes have answered init
-// again. It returns the time of the cut. ok is false if the load has ended meanwhile.
-func (n *Nemesis) cutBriefly(ctx context.Context, d *schedule) (at time.Duration, ok bool) {
-	fresh := n.poll(ctx, n.Recorder.Now()+questionAhead)
-	leader := n.leader(n.Recorder.Now(), fresh)
-	e := d.begin(leader)
-	e.cut = d.cuts.next()
-	at = n.awaitHit(ctx, e)
-	if !n.sleepTo(ctx, at) {
-		n.unaim(e)
-		return 0, false
-	}
-	f := n.startDrawn(e, at, leader)
-	if f == nil {
-		return 0, false
-	}
-	until := f.from + clock.Gap(d.draws, meanDowntime)
-	if until >= n.Limit || !n.sleepTo(ctx, until) {
-		return 0, false
-	}
-	n.endDrawn(cmp.Or(n.Test, ctx), f, until)
-	return f.from, true
-}
-
-// awaitHit aims a cut, and waits until a node holds a sync for it. It returns when the cut is due.
-func (n *Nemesis) awaitHit(ctx context.Context, e *episode) (due time.Duration) {
-	now, wait := n.Recorder.Now(), e.cut.aim().Lead()
+// briefCut draws a cut that comes at one of the syncs after a time.
+func (d *schedule) briefCut(after, limit time.Duration) *episode {
+	e := d.draw(after)
+	e.line.Until = after + clock.Gap(d.draws, meanDowntime).Truncate(tick)
 	if e.cut.aim().Tears {
-		wait = tearWait
+		e.lead = tearWait
 	}
-	due = now + max(min(wait, (n.Limit-now)/2), 0)
-	select {
-	case <-n.aim(e, due):
-		return min(due, n.Recorder.Now()+disk.Linger)
-	case <-time.After(due - now):
-	case <-ctx.Done():
-	}
-	return due
+	e.lead = max(min(e.lead, (limit-after)/2), 0).Truncate(tick)
+	e.followsSync = true
+	e.postpone(e.lead)
+	return e
 }

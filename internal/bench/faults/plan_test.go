@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -48,7 +47,7 @@ func play(t *testing.T, nodes []string, lines ...string) *Nemesis {
 			t.Fatal(l, err)
 		}
 	}
-	return disturb(t, nodes, func(n *Nemesis) { n.Play(context.Background(), plan, 1) })
+	return disturb(t, nodes, func(n *Nemesis) { n.Play(context.Background(), Program{Plan: plan, Seed: 1}) })
 }
 
 // stateAt describes the cut links, the nodes that are hit, and the faults of all links.
@@ -74,14 +73,11 @@ func TestStoredPlanRepeatsItsRun(t *testing.T) {
 		for seed := range short.Runs(uint64(200)) {
 			nodes := protocol.Names(int(1 + seed%8))
 			drawn := disturb(t, nodes, func(n *Nemesis) {
-				var wg sync.WaitGroup
-				for _, d := range NewDisturbances(mix, nodes, time.Second/2, seed) {
-					if seed%3 == 0 {
-						d.EndWithCut("n0", 3*time.Second)
-					}
-					wg.Go(func() { n.Run(context.Background(), d) })
+				p := Program{Drawn: mix, Interval: time.Second / 2, Seed: seed}
+				if seed%3 == 0 {
+					p.LastCut, p.LastCutAt = "n0", 3*time.Second
 				}
-				wg.Wait()
+				n.Play(context.Background(), p)
 			})
 			lines := drawn.Drawn()
 			if why := difference(drawn.Record(), play(t, nodes, lines...).Record()); why != "" {
@@ -91,8 +87,8 @@ func TestStoredPlanRepeatsItsRun(t *testing.T) {
 	}
 }
 
-// difference describes the first state in which two runs differ for more than a millisecond, which
-// is the precision of a stored plan.
+// difference describes the first state in which two runs differ for more than a tick. A kill may
+// take that long to notice that its nodes have started.
 func difference(one, other []Phase) string {
 	times := []time.Duration{planLimit}
 	for _, p := range slices.Concat(one, other) {
@@ -100,7 +96,7 @@ func difference(one, other []Phase) string {
 	}
 	slices.Sort(times)
 	for i, next := range times[1:] {
-		if at := times[i]; next-at > time.Millisecond && stateAt(one, at) != stateAt(other, at) {
+		if at := times[i]; next-at > tick && stateAt(one, at) != stateAt(other, at) {
 			return fmt.Sprintf("at %v, %s became %s", at, stateAt(one, at), stateAt(other, at))
 		}
 	}

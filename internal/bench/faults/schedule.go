@@ -8,66 +8,11 @@ import (
 	"maelraft/internal/bench/cluster/clock"
 	"maelraft/internal/bench/cluster/members"
 	"maelraft/internal/bench/cluster/network"
-	"maelraft/internal/bench/faults/disk"
 	"maelraft/internal/bench/faults/faultplan"
 )
 
-// episode is one occurrence of a fault, with its effects and targets.
-type episode struct {
-	// Fault is the name in --nemesis. Kind is the variant, such as "kill leader".
-	Fault, Kind          string
-	Grudge               network.Grudge
-	Killed, Paused, Slow []string
-	Loss                 bool
-	Duplicate            bool
-	Reorder              bool
-	// Links has the links that a planned slow or loss affects, unless Slow or Loss says which.
-	Links network.Grudge
-	// Guess says which nodes the fault has hit because no leader was known, or is "".
-	Guess string
-	// FollowsLoad is set for the kill between the load and the final operations.
-	FollowsLoad bool
-
-	// lacksLeader is set if the user has named the leader as its target, and none is known.
-	lacksLeader bool
-
-	aimed    bool           // it is meant for the leader
-	instead  string         // the node that a drawn fault hits because the leader is unknown
-	line     int            // of the plan, or 0 if the fault is drawn
-	resolved faultplan.Line // names the groups of Links
-	share    float64        // of the messages, or 0 for the usual one
-	delay    time.Duration  // of the slow nodes, links or disks, or 0 for the usual one
-	slowDisk []string       // the nodes whose syncs take longer
-	ready    time.Duration  // until when its start has waited for the nodes' init, or 0
-	recorded bool           // the history has its start
-	began    time.Duration  // the time of that start
-	id       int            // see Active.ID; 0 until that start
-
-	// These are for a power cut.
-	cut      cut
-	aim      *disk.Aim     // nil until it is aimed
-	hit      chan struct{} // closed when a node holds a sync for it
-	heldAt   time.Duration // when that was
-	heldSync int           // the number of that sync
-}
-
-// isEmpty reports whether the fault affects nothing. Like Maelstrom's, the partition
-// minority-third cuts off no node of three.
-func (e *episode) isEmpty() bool {
-	disturbsLinks := e.Loss || e.Duplicate || e.Reorder || len(e.Grudge.Lists())+len(e.Links) > 0
-	return !disturbsLinks && len(e.Killed)+len(e.Paused)+len(e.Slow)+len(e.slowDisk) == 0
-}
-
-// cuts returns the links that the history records as cut by the fault.
-func (e *episode) cuts() network.Grudge {
-	if e.share == 1 && len(e.Links) > 0 {
-		return e.Links
-	}
-	return e.Grudge
-}
-
-// schedule draws the times and targets of one kind of fault. It has its own random stream, so they
-// depend only on the seed, except for the identity of the leader.
+// schedule draws the lines of one kind of fault. It has its own random stream, so they depend only
+// on the seed, except for the identity of the leader.
 type schedule struct {
 	fault    definition
 	nodes    []string
@@ -78,21 +23,9 @@ type schedule struct {
 	// its own, so that the other faults of a seed stay as they are.
 	spare *rand.Rand
 	cuts  *dealer
-	paced bool // see runPaced
+	paced bool // see pacedLines
 
-	last   *episode // if not nil, it replaces all that the schedule draws from lastAt on
-	lastAt time.Duration
-}
-
-// NewDisturbances returns a schedule for each named fault except Members.
-func NewDisturbances(faults, nodes []string, interval time.Duration, seed uint64) []*schedule {
-	var all []*schedule
-	for _, name := range faults {
-		if name != Members {
-			all = append(all, newSchedule(name, nodes, interval, seed))
-		}
-	}
-	return all
+	last *episode // if not nil, it replaces all that the schedule draws from its start on
 }
 
 func newSchedule(name string, nodes []string, interval time.Duration, seed uint64) *schedule {
@@ -106,34 +39,57 @@ func newSchedule(name string, nodes []string, interval time.Duration, seed uint6
 	}
 }
 
-// Schedules is NewDisturbances for the nodes of the nemesis, with a window for the first faults.
-func (n *Nemesis) Schedules(
-	faults []string, interval time.Duration, first Window, seed uint64,
-) []*schedule {
-	all := NewDisturbances(faults, n.Nodes, interval, seed)
-	for _, d := range all {
-		d.start = first.Start(d.fault.name, faults, interval, seed)
-		d.paced = first.paces(d.fault.name)
+// schedules returns a schedule for each random fault except Members.
+func (n *Nemesis) schedules(p Program) (all []*schedule) {
+	for _, name := range without(p.Drawn, Members) {
+		d := newSchedule(name, n.Nodes, p.Interval, p.Seed)
+		d.start = p.First.Start(name, p.Drawn, p.Interval, p.Seed)
+		d.paced = p.First.paces(name)
 		if n.Strict {
-			d.spare = clock.Stream(seed, "nemesis", "spare")
+			d.spare = clock.Stream(p.Seed, "nemesis", "spare")
 		}
+		if name == Partition && p.LastCut != "" {
+			d.last = newEpisode(faultplan.Line{From: p.LastCutAt, Until: faultplan.End, Fault: name})
+			alone := []string{p.LastCut}
+			d.cut(d.last, kindOne, network.Split(alone, members.Without(n.Nodes, alone)))
+		}
+		all = append(all, d)
 	}
 	return all
 }
 
-// EndWithCut makes a schedule of partitions end with one that isolates a node from a time on, until
-// Nemesis.Heal. The earlier partitions stay as they are, and so does the schedule of another fault.
-func (d *schedule) EndWithCut(node string, at time.Duration) {
-	if d.fault.name != Partition {
-		return
+// play is the script of the schedule. Each line follows when the nodes of the previous one run.
+func (d *schedule) play(p *player) {
+	lines := d.lines
+	if d.paced {
+		lines = func(yield func(*episode) bool) { d.pacedLines(p, yield) }
 	}
-	d.last, d.lastAt = &episode{Fault: Partition, Kind: kindOne, Grudge: d.isolate(node)}, at
+	for e := range lines {
+		e.drawnAt = p.at
+		if e.line.From >= p.Limit || !p.play(e) {
+			return
+		}
+		if !p.await(func() bool { return !p.isStarting(e.Killed) }) {
+			return
+		}
+	}
 }
 
-// isolate returns all links of a node.
-func (d *schedule) isolate(node string) network.Grudge {
-	alone := []string{node}
-	return network.Split(alone, members.Without(d.nodes, alone))
+// lines yields faults that alternate with gaps.
+func (d *schedule) lines(yield func(*episode) bool) {
+	lastAt := faultplan.End
+	if d.last != nil {
+		lastAt = d.last.line.From
+	}
+	for at := d.first(); at < lastAt; at += d.gap() {
+		e := d.draw(at.Truncate(tick))
+		at += d.gap()
+		e.line.Until = min(at.Truncate(tick), lastAt)
+		if !yield(e) {
+			return
+		}
+	}
+	yield(d.last)
 }
 
 // first returns the start time of the first fault.
@@ -152,10 +108,22 @@ func (d *schedule) gap() time.Duration {
 	return clock.Gap(d.draws, d.interval)
 }
 
-// begin draws the next fault. leader is the current leader, or "" if it is unknown.
-func (d *schedule) begin(leader string) *episode {
-	e := &episode{Fault: d.fault.name, Kind: d.fault.name}
-	d.fault.draw(d, e, leader)
-	e.lacksLeader = d.fault.needsLeader && leader == ""
+// draw returns the next fault, without its end.
+func (d *schedule) draw(from time.Duration) *episode {
+	e := newEpisode(faultplan.Line{From: from, Fault: d.fault.name})
+	e.needsLeader = d.fault.needsLeader
+	if d.fault.draw != nil {
+		d.fault.draw(d, e)
+	}
+	if e.Fault == PowerCut {
+		e.cut = d.cuts.next()
+		e.lead = e.cut.aim().Lead()
+	}
 	return e
+}
+
+// cut makes a fault cut some links.
+func (d *schedule) cut(e *episode, kind string, links network.Grudge) {
+	e.Kind = kind
+	e.line.Fault, e.line.Targets = cutsOf(links, d.nodes)
 }

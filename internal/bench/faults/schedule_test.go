@@ -11,15 +11,22 @@ import (
 	"maelraft/internal/bench/cluster/protocol"
 )
 
+// drawFor draws the next fault of a schedule, with its effects. leader is "" if it is unknown.
+func drawFor(d *schedule, leader string) *episode {
+	e := d.draw(0)
+	(&Nemesis{Nodes: d.nodes}).resolve(e, leader)
+	return e
+}
+
 // A fault is said to hit the leader only if a leader is known.
 func TestKindNamesOnlyAKnownLeader(t *testing.T) {
 	t.Parallel()
 	for _, fault := range []string{Kill, Pause, LeaderCut} {
 		for _, leader := range []string{"", "n2"} {
-			d := NewDisturbances([]string{fault}, protocol.Names(3), time.Second, 1)[0]
+			d := newSchedule(fault, protocol.Names(3), time.Second, 1)
 			claimed := false
 			for range 50 {
-				kind := d.begin(leader).Kind
+				kind := drawFor(d, leader).Kind
 				claimed = claimed || kind == LeaderCut || strings.HasSuffix(kind, " "+hitLeader)
 			}
 			if claimed != (leader != "") {
@@ -37,8 +44,8 @@ func TestReleasedSchedules(t *testing.T) {
 		"one-way":    0x0a4d2b00,
 		"bridge":     0xb1726c76,
 		"leader-cut": 0xd67466c8,
-		"kill":       0x709969df,
-		"pause":      0x0f22a08f,
+		"kill":       0xd0766235,
+		"pause":      0x103f1339,
 		"loss":       0xd359a027,
 		"duplicate":  0xff43c22c,
 		"reorder":    0x86df861c,
@@ -54,10 +61,10 @@ func TestReleasedSchedules(t *testing.T) {
 // transcript lists the first episodes of a schedule. Every second one has a known leader.
 func transcript(fault string, nodeCount int, seed uint64) string {
 	nodes := protocol.Names(nodeCount)
-	d := NewDisturbances([]string{fault}, nodes, time.Second, seed)[0]
+	d := newSchedule(fault, nodes, time.Second, seed)
 	text := fmt.Sprintln(d.first())
 	for _, leader := range slices.Repeat([]string{"", "n0"}, 10) {
-		e := d.begin(leader)
+		e := drawFor(d, leader)
 		hit := slices.Concat(e.Killed, e.Paused, e.Slow)
 		text += fmt.Sprintln(e.Fault, e.Kind, e.Grudge.Lists(), e.Killed, e.Paused, e.Slow,
 			e.Loss, e.Duplicate, e.Reorder, e.describe(false, nodes, hit, leader), d.gap(),

@@ -57,22 +57,6 @@ func (n *Nemesis) kill(e *episode, running []string) {
 	}()
 }
 
-// awaitInit waits until the nodes that a fault kills have answered init, because the bench would
-// take the kill of a starting node for a crash. It returns false if the load has ended meanwhile.
-// The caller holds mu.
-func (n *Nemesis) awaitInit(e *episode) bool {
-	for overlap(e.Killed, n.starting) {
-		n.dropAim(e) // a starting node may wait for one whose sync is held
-		n.mu.Unlock()
-		time.Sleep(readyPoll)
-		n.mu.Lock()
-		if e.ready = n.Recorder.Now(); e.ready >= n.Limit {
-			return false
-		}
-	}
-	return true
-}
-
 // awaitExits waits until the killed processes of some nodes have exited, and reports whether they
 // have before the timeout. A nil timeout never expires.
 func (n *Nemesis) awaitExits(nodes []string, timeout <-chan time.Time) bool {

@@ -48,7 +48,7 @@ func playSlowly(t *testing.T, s slowCluster, text string, end time.Duration) *Ne
 		s.target, n.Target = n.Target, &s
 		ctx, cancel := context.WithTimeout(context.Background(), end)
 		defer cancel()
-		n.Play(ctx, plan, 1)
+		n.Play(ctx, Program{Plan: plan, Seed: 1})
 	})
 }
 
@@ -174,14 +174,14 @@ func TestLateDrawnFaultIsReported(t *testing.T) {
 	}{
 		{slowCluster{pause: 300 * time.Millisecond}, Pause, "The start of a fault (pause)"},
 		{slowCluster{restart: 300 * time.Millisecond}, Kill, "The end of a fault (kill)"},
-		{slowCluster{pause: time.Hour}, Pause, "never came"},
+		{slowCluster{kill: time.Hour}, Kill, "never came"},
 		{slowCluster{init: time.Second}, Kill, ""}, // the schedule waits by design
 	} {
 		got := disturb(t, protocol.Names(3), func(n *Nemesis) {
 			c.cluster.target, n.Target = n.Target, &c.cluster
 			ctx, cancel := context.WithTimeout(context.Background(), planLimit)
 			defer cancel()
-			n.Run(ctx, NewDisturbances([]string{c.fault}, n.Nodes, time.Second, 1)[0])
+			n.Play(ctx, Program{Drawn: []string{c.fault}, Interval: time.Second, Seed: 1})
 		}).Lateness()
 		if !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
 			t.Errorf("%+v: %s", c, got)

@@ -29,9 +29,8 @@ const (
 type definition struct {
 	name string // in --nemesis, and after "start-" and "stop-" in the history
 	help string // its item in the help of --nemesis, which starts with the name
-	// draw sets the effects of e, and may name a variant in e.Kind. leader is "" if it is unknown.
-	// draw must take equally many numbers in both cases, or a seed would not fix the later faults.
-	draw       func(d *schedule, e *episode, leader string)
+	// draw, if not nil, sets the targets of e.line, and may name a variant in e.Kind.
+	draw       func(d *schedule, e *episode)
 	start, end eventText // printed during the run
 
 	needsLeader  bool // a fault that hits another node is not the one that was asked for
@@ -46,11 +45,12 @@ type definition struct {
 var table = []definition{
 	{
 		name: Partition, help: "partition (Maelstrom's four kinds)",
-		draw: func(d *schedule, e *episode, _ string) {
-			e.Kind, e.Grudge = drawPartition(d.draws, d.nodes)
-			if e.isEmpty() && d.spare != nil {
-				e.Kind, e.Grudge = kindOne, partition(d.spare, kindOne, d.nodes)
+		draw: func(d *schedule, e *episode) {
+			kind, links := drawPartition(d.draws, d.nodes)
+			if len(links.Lists()) == 0 && d.spare != nil {
+				kind, links = kindOne, partition(d.spare, kindOne, d.nodes)
 			}
+			d.cut(e, kind, links)
 		},
 		start: describeCut, end: healedCut,
 		startsAtOnce:  true, // as in Maelstrom
@@ -58,26 +58,24 @@ var table = []definition{
 	},
 	{
 		name: OneWay, help: "one-way (a node cannot receive, or cannot send)",
-		draw: func(d *schedule, e *episode, _ string) {
-			e.Kind = []string{kindDeaf, kindMute}[d.draws.IntN(2)]
-			e.Grudge = partition(d.draws, e.Kind, d.nodes)
+		draw: func(d *schedule, e *episode) {
+			kind := []string{kindDeaf, kindMute}[d.draws.IntN(2)]
+			d.cut(e, kind, partition(d.draws, kind, d.nodes))
 		},
 		start: describeCut, end: healedCut,
 	},
 	{
 		name: Bridge, help: "bridge (two halves share one node)",
-		draw: func(d *schedule, e *episode, _ string) {
-			e.Grudge = partition(d.draws, kindBridge, d.nodes)
+		draw: func(d *schedule, e *episode) {
+			d.cut(e, kindBridge, partition(d.draws, kindBridge, d.nodes))
 		},
 		start: describeCut, end: healedCut,
 	},
 	{
 		name: LeaderCut, help: "leader-cut (isolate the leader)",
-		draw: func(d *schedule, e *episode, leader string) {
-			if leader == "" {
-				e.Kind += " (random node: no leader known)"
-			}
-			e.Grudge = d.isolate(d.aim(e, leader))
+		draw: func(d *schedule, e *episode) {
+			e.line.Fault = Partition
+			d.aim(e)
 		},
 		start: describeCut, end: healedCut,
 		needsLeader:   true,
@@ -86,37 +84,34 @@ var table = []definition{
 	},
 	{
 		name: Kill, help: "kill (and restart)",
-		draw:  func(d *schedule, e *episode, leader string) { e.Killed = d.victims(e, leader) },
+		draw:  drawVictims,
 		start: withTargets("killed"), end: withTargets("restarted"),
 	},
 	{
 		name: Pause, help: "pause",
-		draw:  func(d *schedule, e *episode, leader string) { e.Paused = d.victims(e, leader) },
+		draw:  drawVictims,
 		start: withTargets("paused"), end: withTargets("resumed"),
 	},
 	{
 		name: Loss, help: "loss",
-		draw:  func(_ *schedule, e *episode, _ string) { e.Loss = true },
 		start: onLinks("messages get lost"), end: onLinks("messages no longer get lost"),
 	},
 	{
 		name: Duplicate, help: "duplicate",
-		draw:  func(_ *schedule, e *episode, _ string) { e.Duplicate = true },
 		start: fixed("messages are duplicated"), end: fixed("messages are no longer duplicated"),
 	},
 	{
 		name: Reorder, help: "reorder",
-		draw:  func(_ *schedule, e *episode, _ string) { e.Reorder = true },
 		start: fixed("messages are reordered"), end: fixed("messages are no longer reordered"),
 	},
 	{
 		name: Slow, help: "slow",
-		draw:  func(d *schedule, e *episode, _ string) { e.Slow = []string{d.one()} },
+		draw:  func(d *schedule, e *episode) { e.line.Targets = only(d.one()) },
 		start: withTargets("slowed down"), end: withTargets("no longer slowing down"),
 	},
 	{
 		name: PowerCut, help: "power-cut (a kill that loses what was not synced)",
-		draw:  func(d *schedule, e *episode, leader string) { e.Killed = d.victims(e, leader) },
+		draw:  drawVictims,
 		start: withTargets("cut the power of"), end: withTargets("restarted"),
 	},
 	// This one has no episodes: Membership draws and records its own moves.
@@ -156,5 +151,5 @@ func lookup(name string) definition {
 			return f
 		}
 	}
-	return definition{name: name, draw: func(*schedule, *episode, string) {}}
+	return definition{name: name}
 }

@@ -16,8 +16,8 @@ import (
 // TestMain rejects an incomplete row first, because most tests would panic at it.
 func TestMain(m *testing.M) {
 	for _, f := range table {
-		if f.name != Members && (f.draw == nil || f.start == nil || f.end == nil) {
-			log.Fatalf("table.go: the row %q needs draw, start and end", f.name)
+		if f.name != Members && (f.start == nil || f.end == nil) {
+			log.Fatalf("table.go: the row %q needs start and end", f.name)
 		}
 	}
 	m.Run()
@@ -51,10 +51,10 @@ func TestTableRows(t *testing.T) {
 func checkDraws(t *testing.T, name string) {
 	t.Helper()
 	nodes := protocol.Names(5)
-	twins := NewDisturbances([]string{name, name}, nodes, time.Second, 1)
+	twins := []*schedule{newSchedule(name, nodes, time.Second, 1), newSchedule(name, nodes, time.Second, 1)}
 	for range 50 {
-		checkEpisode(t, twins[0].begin(""), nodes)
-		checkEpisode(t, twins[1].begin("n2"), nodes)
+		checkEpisode(t, drawFor(twins[0], ""), nodes)
+		checkEpisode(t, drawFor(twins[1], "n2"), nodes)
 		if twins[0].draws.Uint64() != twins[1].draws.Uint64() {
 			t.Fatal("later draws depend on whether a leader is known")
 		}
@@ -65,10 +65,10 @@ func checkDraws(t *testing.T, name string) {
 func checkSmallClusters(t *testing.T, name string) {
 	t.Helper()
 	for count := 1; count < 5; count++ {
-		d := NewDisturbances([]string{name}, protocol.Names(count), time.Second, 1)[0]
+		d := newSchedule(name, protocol.Names(count), time.Second, 1)
 		for range 20 {
-			checkTargets(t, d.begin(""), d.nodes)
-			checkTargets(t, d.begin("n0"), d.nodes)
+			checkTargets(t, drawFor(d, ""), d.nodes)
+			checkTargets(t, drawFor(d, "n0"), d.nodes)
 		}
 	}
 }
@@ -121,8 +121,8 @@ func TestManualListsTheFaults(t *testing.T) {
 
 func TestUnknownFaultHasNoEffect(t *testing.T) {
 	t.Parallel()
-	d := NewDisturbances([]string{None}, protocol.Names(3), time.Second, 1)[0]
-	if e := d.begin(""); !e.isEmpty() || e.describe(false, d.nodes, nil, "") != "" {
+	d := newSchedule(None, protocol.Names(3), time.Second, 1)
+	if e := drawFor(d, ""); !e.isEmpty() || e.describe(false, d.nodes, nil, "") != "" {
 		t.Errorf("got %+v", e)
 	}
 }

@@ -19,26 +19,24 @@ const (
 // Hits lists the kinds of target of a kill or a pause.
 var Hits = []string{hitOne, hitLeader, hitMinority, hitMajority, hitAll}
 
-// victims draws the targets of a kill or a pause, and appends the kind of target to e.Kind.
-func (d *schedule) victims(e *episode, leader string) []string {
+// drawVictims draws the targets of a kill or a pause, and appends the kind of target to e.Kind.
+func drawVictims(d *schedule, e *episode) {
 	n := len(d.nodes)
 	order := shuffled(d.draws, d.nodes)
 	targets := Hits[d.draws.IntN(len(Hits))]
-	if e.aimed = targets == hitLeader; e.aimed && leader == "" {
-		targets, e.instead = hitOne, order[0]
-	}
 	e.Kind += " " + targets
+	count := 1
 	switch targets {
 	case hitMinority:
-		return order[:max(n-members.Majority(n), 1)]
+		count = max(n-members.Majority(n), 1)
 	case hitMajority:
-		return order[:members.Majority(n)]
+		count = members.Majority(n)
 	case hitAll:
-		return order
+		count = n
 	case hitLeader:
-		return []string{leader}
+		e.aimed, e.instead = true, order[0]
 	}
-	return order[:1]
+	e.line.Targets = only(order[:count]...)
 }
 
 // drawNodeSpec draws the targets of a kill or a pause as Maelstrom does, and returns them with
@@ -63,14 +61,5 @@ func drawNodeSpec(draws *rand.Rand, nodes []string) (spec any, targets []string)
 // one draws a node.
 func (d *schedule) one() string { return d.nodes[d.draws.IntN(len(d.nodes))] }
 
-// aim returns the leader, or a random node if leader is "". It always draws, so that later draws do
-// not depend on the leader.
-func (d *schedule) aim(e *episode, leader string) string {
-	drawn := d.one()
-	e.aimed = true
-	if leader != "" {
-		return leader
-	}
-	e.instead = drawn
-	return drawn
-}
+// aim makes a fault hit the leader, and draws the node that it hits if none is known.
+func (d *schedule) aim(e *episode) { e.aimed, e.instead = true, d.one() }

@@ -54,7 +54,7 @@ func (m *Facts) pausedDuring(o *history.Op) bool {
 	return slices.ContainsFunc(m.Stood, Span{o.Invoked.Time, o.Returned.Time}.overlaps)
 }
 
-// ran returns the time between from and to, excluding pauses of the bench.
-func (m *Facts) ran(from, to time.Duration) time.Duration {
+// Ran returns the time between from and to, excluding pauses of the bench.
+func (m *Facts) Ran(from, to time.Duration) time.Duration {
 	return to - from - Span{from, to}.sharedWith(m.Stood)
 }

@@ -44,7 +44,7 @@ type Faults struct {
 	Disks Disks `json:"disks,omitzero"`
 }
 
-// CountFaults counts the faults that took effect. f is the result of Measure. routed reports that
+// CountFaults counts the faults that have happened. f is the result of Measure. routed reports that
 // the bench has carried the messages between the nodes, and so knows what became of them.
 func (m *Facts) CountFaults(requested []string, f Figures, routed bool) Faults {
 	c := Faults{
@@ -59,10 +59,10 @@ func (m *Facts) CountFaults(requested []string, f Figures, routed bool) Faults {
 		c.Effective[name] = 0
 	}
 	for _, p := range m.Phases {
-		if !p.StartsFault() || p.At > m.End && !p.Begun.FollowsLoad {
+		if !p.StartsFault() {
 			continue
 		}
-		if !routed || m.hasActed(p) {
+		if !p.Begun.Idle && (!routed || m.hasActed(p)) {
 			c.Effective[p.Begun.Fault]++
 		}
 		if p.Begun.Guess != "" {

@@ -121,16 +121,16 @@ func TestDenied(t *testing.T) {
 // newLike returns a new value of a type that its package does not export.
 func newLike[T any](*T) *T { return new(T) }
 
-func TestOnlyTheLastKillCountsAfterTheLoad(t *testing.T) {
+func TestIdleFaultDoesNotCount(t *testing.T) {
 	t.Parallel()
-	for followsLoad, want := range map[bool]int{true: 1, false: 0} {
+	for isIdle, want := range map[bool]int{true: 0, false: 1} {
 		kill := down(11*sec, threeNodes...)
 		kill.Begun = newLike(kill.Begun)
 		kill.Begun.Fault = faults.Kill
-		kill.Begun.FollowsLoad = followsLoad
+		kill.Begun.Idle = isIdle
 		f := conclude(threeNodes, usual, faults.Phase{}, kill)
 		if got := f.CountFaults(nil, Figures{}, true).Effective[faults.Kill]; got != want {
-			t.Errorf("follows the load: %v; got %d kills", followsLoad, got)
+			t.Errorf("idle: %v; got %d kills", isIdle, got)
 		}
 	}
 }

@@ -57,7 +57,7 @@ func (m *Facts) FindOutages() (all []Outage) {
 			}
 			o := &all[len(all)-1]
 			o.To = min(wait.To, ends[0])
-			o.Length += max(m.ran(counted, o.To)-m.Servability.heldDuring(Span{counted, o.To}), 0)
+			o.Length += max(m.Ran(counted, o.To)-m.Servability.heldDuring(Span{counted, o.To}), 0)
 			counted = o.To
 		}
 	}

@@ -222,7 +222,7 @@ func (m *Facts) FindMute() *protocol.Violation {
 		if !silent[o.Node] {
 			silent[o.Node], since[o.Node] = true, o.Invoked.Time
 		}
-		if mute := m.ran(since[o.Node], o.Returned.Time); mute >= muteLimits*m.Patience {
+		if mute := m.Ran(since[o.Node], o.Returned.Time); mute >= muteLimits*m.Patience {
 			return &protocol.Violation{
 				Node: o.Node, At: since[o.Node], Why: fmt.Sprintf("it answered nothing for %.1f s (from %.1f s on) while it could reach a majority", mute.Seconds(), since[o.Node].Seconds()),
 				Asks: subject.AskAnswer,
@@ -245,7 +245,7 @@ func (m *Facts) FindAbsence() (since time.Duration, found bool) {
 		case !could(o.Node): // this node is cut off; others may still serve
 		case !absent:
 			absent, since = true, o.Invoked.Time
-		case m.ran(since, o.Returned.Time) >= muteLimits*m.Patience:
+		case m.Ran(since, o.Returned.Time) >= muteLimits*m.Patience:
 			return since, true
 		}
 	}

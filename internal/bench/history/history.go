@@ -126,6 +126,9 @@ func (o *Op) IsWrite() bool {
 	return !o.Entry().ReadOnly
 }
 
+// IsAcknowledgedWrite reports whether the operation belongs to the load, and has changed the data.
+func (o *Op) IsAcknowledgedWrite() bool { return o.Phase == Load && o.Outcome == OK && o.IsWrite() }
+
 // Before reports whether o is known to have completed before other was invoked.
 func (o *Op) Before(other *Op) bool {
 	return o.Outcome != Info && o.Returned.Index < other.Invoked.Index

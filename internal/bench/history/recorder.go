@@ -70,6 +70,7 @@ type Recorder struct {
 	events int
 	ended  int
 	served int
+	wrote  bool
 	bytes  int64 // of all values
 	ops    []*Op
 	notes  []Note
@@ -124,6 +125,7 @@ func (r *Recorder) Return(op *Op) {
 	if op.Served() {
 		r.served++
 	}
+	r.wrote = r.wrote || op.IsAcknowledgedWrite()
 	op.Returned = r.add(e)
 }
 
@@ -160,6 +162,13 @@ func (r *Recorder) Served() int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.served
+}
+
+// HasAcknowledgedWrite reports whether a write of the load has succeeded.
+func (r *Recorder) HasAcknowledgedWrite() bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.wrote
 }
 
 // Bytes returns the total size of all recorded values, encoded as JSON.

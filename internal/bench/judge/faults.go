@@ -1,6 +1,7 @@
 package judge
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -66,28 +67,31 @@ func nameRequests(all []faults.Request) string {
 	return printable.List(names) + " of the plan"
 }
 
-// explainMiss says what has kept a fault from happening, and what to change.
+// obstacles says what has kept a fault from happening, and what to change: in a test with a plan,
+// and in one with random faults if that differs.
+var obstacles = map[faults.Obstacle]struct{ why, planned, drawn string }{
+	faults.NoTime: {"the load ended first", "raise --time-limit", sooner},
+	faults.NoLeader: {why: "no leader was known", planned: "leave time for an election, and let the " +
+		"nodes answer status or send Raft's messages (docs/bench/faults.md#aim-at-the-leader)"},
+	faults.NoLink:    {"no link was cut", "name other nodes, or raise --node-count", "use more nodes"},
+	faults.NodesDown: {"the nodes to pause were down", "pause them while they run", sooner},
+	faults.NoChange:  {why: "the cluster confirmed no change of members", drawn: sooner},
+	faults.NoOverlap: {
+		why:     "it lasted no time, or the bench stalled for half of it",
+		planned: "give it time, on a machine that is not busy",
+	},
+	faults.NoWrite: {why: "no write was acknowledged before it", planned: "raise --time-limit"},
+	faults.NoRead:  {why: "no read was served after it", planned: "let the nodes restart earlier"},
+}
+
+const sooner = "raise --time-limit or lower --nemesis-interval"
+
 func explainMiss(t spec.Test, why faults.Obstacle) string {
-	isPlanned := len(t.Faults.Plan.Lines) > 0
-	sooner := "raise --time-limit or lower --nemesis-interval"
-	switch {
-	case why == faults.NoLeader:
-		return "no leader was known; leave time for an election, and let the nodes answer " +
-			"status or send Raft's messages (docs/bench/faults.md#aim-at-the-leader)"
-	case why == faults.NoLink && isPlanned:
-		return "one side has no node; name other nodes, or raise --node-count"
-	case why == faults.NoLink:
-		return "no link was cut; use more nodes"
-	case why == faults.NodesDown && isPlanned:
-		return "the nodes were down; pause them while they run"
-	case why == faults.NodesDown:
-		return "the nodes to pause were down; " + sooner
-	case why == faults.NoChange:
-		return "the cluster confirmed no change of members; " + sooner
-	case isPlanned:
-		return "the load ended first; raise --time-limit"
+	o := obstacles[why]
+	if len(t.Faults.Plan.Lines) > 0 {
+		return o.why + "; " + o.planned
 	}
-	return "the load ended first; " + sooner
+	return o.why + "; " + cmp.Or(o.drawn, o.planned)
 }
 
 // refusedFault reports a node that has served a request without its fault. A node that the user has

@@ -47,7 +47,7 @@ func TestUnplayedFaultSaysWhatToChange(t *testing.T) {
 			"raise --time-limit.": {late(2)},
 		"line 3 (kill) and 1 more of the plan": {late(1), late(2), late(3), late(4)},
 		"no leader was known":                  {missingKill(1, faults.NoLeader)},
-		"one side has no node":                 {missingKill(1, faults.NoLink)},
+		"cut; name other nodes":                {missingKill(1, faults.NoLink)},
 		"use more nodes":                       {missingKill(0, faults.NoLink)},
 		"pause them while they run":            {missingKill(1, faults.NodesDown)},
 		"were down; raise --time-limit":        {missingKill(0, faults.NodesDown)},

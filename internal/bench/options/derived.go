@@ -34,6 +34,12 @@ func (o Request) fitsFaults() bool {
 	return isDefault && !o.MaelstromQuirks && len(o.drawnFaults()) > 0
 }
 
+// hasState reports whether the test is about the data of a random load. Scenarios and the course
+// have kills that test Raft's own state.
+func (o Request) hasState() bool {
+	return o.Workload != "echo" && o.Rate > 0 && o.Scenario == "" && !o.judgesSafetyOnly()
+}
+
 // interval returns the mean time between the starts and ends of a random fault, in seconds. The
 // time before the first fault is at most twice as long.
 func (o Request) interval() float64 {

@@ -59,6 +59,7 @@ func (o Request) describe(cluster []*transport.Remote) spec.Test {
 			KillsAll: o.fitsFaults() && o.Rate > 0, Plan: o.plan.Plan,
 			Redeliver: o.Redeliver, AimAtLeader: o.aimsAtLeader(),
 			LastCut: o.lastCut(load.Settle), StaleFrom: o.staleFrom(),
+			HasState: o.hasState(),
 		},
 		Rules: spec.Rules{
 			Quirks: o.MaelstromQuirks, Raft: o.Raft, LeastOK: leastOK,

@@ -64,9 +64,14 @@ func (b *bench) facts() *figures.Facts {
 	if b.evidence.Finals != nil && b.spec.Load.Ends {
 		f.Finals = b.evidence.Finals.Asked
 	}
+	for _, s := range b.watch.Standstills() {
+		f.Stood = append(f.Stood,
+			figures.Span{From: b.recorder.Since(s.From), To: b.recorder.Since(s.To)})
+	}
 	if b.nemesis != nil {
 		f.Phases = b.nemesis.Record()
-		f.Missed = b.nemesis.Missed(t.Faults.Drawn, t.Faults.Plan.Lines)
+		load := faults.Load{Ops: b.evidence.History.Ops, End: f.End, Ran: f.Ran}
+		f.Missed = b.nemesis.Review(t.Faults.Drawn, t.Faults.Plan.Lines, load)
 	}
 	if b.remote != nil {
 		b.remote.includeKept(f.Phases, f.Nodes)
@@ -74,10 +79,6 @@ func (b *bench) facts() *figures.Facts {
 	if b.members != nil {
 		f.Calls = b.members.Calls
 		f.Missed = append(f.Missed, b.members.Missed()...)
-	}
-	for _, s := range b.watch.Standstills() {
-		f.Stood = append(f.Stood,
-			figures.Span{From: b.recorder.Since(s.From), To: b.recorder.Since(s.To)})
 	}
 	f.Conclude()
 	return f

@@ -15,7 +15,7 @@ import (
 // startNemesis starts the goroutines that run beside the clients until side is canceled: faults,
 // membership changes and leader polling. Killed nodes are restarted under ctx instead, because the
 // final operations need them, and canceling an init would make the node reply to a closed client.
-// It returns after it has played the lines of a plan that start at 0 s, ahead of the load.
+// It returns after it has played the faults that start at 0 s, ahead of the load.
 func (b *bench) startNemesis(ctx, side context.Context, wg *sync.WaitGroup) {
 	t, nodes := b.spec, b.spec.Nodes.Names
 	var askers []*members.Asker
@@ -32,36 +32,29 @@ func (b *bench) startNemesis(ctx, side context.Context, wg *sync.WaitGroup) {
 		Board: b.board, Askers: askers, Patient: members.StatusLimit(t.Faults.Delay.Mean),
 		Fail: b.cluster.Fail, Confirm: b.confirmFaults, Strict: !t.Rules.Quirks,
 		Opened: func() { close(opened) }, Killed: b.load.Killed, Disks: &b.disks,
+		HasState: t.Faults.HasState, Sleep: b.machine.Sleep,
 	}
 	if t.Faults.AimAtLeader {
 		b.nemesis.Overheard = b.overheard
 	}
-	if len(b.workload.Final()) > 0 {
+	if len(b.workload.Final()) > 0 || t.Faults.AsMaelstrom {
 		b.nemesis.Test = ctx
 	}
 	if b.remote != nil {
 		b.nemesis.Target = b.remote
 	}
-	cut, drawn := t.Faults.LastCut, t.Faults.Drawn
+	program := t.Faults.Program(t.Seed)
 	if t.Faults.AsMaelstrom {
 		b.nemesis.Target = process.MaelstromCluster{Cluster: b.cluster}
-		b.processFaults, drawn = b.nemesis.NewProcessFaults(drawn, interval, t.Seed)
+		b.processFaults, program.Drawn = b.nemesis.NewProcessFaults(program.Drawn, interval, t.Seed)
+		program.Processes = b.processFaults
 	}
-	if b.processFaults != nil {
-		wg.Go(func() { b.processFaults.Run(ctx, side) })
-	}
-	for _, d := range b.nemesis.Schedules(drawn, interval, t.Faults.First, t.Seed) {
-		if cut != nil {
-			d.EndWithCut(cut.Node, cut.At)
-		}
-		wg.Go(func() { b.nemesis.Run(side, d) })
-	}
-	wg.Go(func() { b.nemesis.Play(side, t.Faults.Plan.Lines, t.Seed) })
+	wg.Go(func() { b.nemesis.Play(side, program) })
 	if t.Faults.Has(faults.Members) {
 		b.members = &faults.Membership{
 			Client: b.cluster.Net.AddClient(), Nodes: nodes, Seed: t.Seed,
 			Interval: interval, Recorder: b.recorder, Limit: limit, Patient: t.Load.ReplyTimeout,
-			First: t.Faults.First.Start(faults.Members, drawn, interval, t.Seed),
+			First: t.Faults.First.Start(faults.Members, program.Drawn, interval, t.Seed),
 			Pause: members.StatusLimit(t.Faults.Delay.Mean),
 			Judge: func(v *protocol.Violation) { b.cluster.Judge(b.cluster.Ctx, v) },
 		}

@@ -63,16 +63,14 @@ func (r *lightRun) drive(w workload.Workload, recorder *history.Recorder) error 
 	r.nemesis = &faults.Nemesis{
 		Target: r.cluster, Nodes: r.Nodes(), Recorder: recorder, Limit: l.TimeLimit,
 		Board: &members.Board{Now: recorder.Now}, Fail: r.cluster.Fail, Killed: run.Killed,
-		Strict: true,
+		Strict: true, HasState: f.HasState,
 	}
 	if err := run.SetUp(ctx); err != nil {
 		return err
 	}
 	recorder.Begin()
 	var schedules sync.WaitGroup // they end at the time limit
-	for _, d := range r.nemesis.Schedules(f.Drawn, f.Interval, f.First, r.spec.Seed) {
-		schedules.Go(func() { r.nemesis.Run(ctx, d) })
-	}
+	schedules.Go(func() { r.nemesis.Play(ctx, f.Program(r.spec.Seed)) })
 	err := run.Load(ctx)
 	schedules.Wait()
 	if err != nil {

@@ -3,7 +3,6 @@ package availability
 import (
 	"context"
 	"fmt"
-	"sync"
 	"time"
 
 	"maelraft/internal/bench/checker"
@@ -105,11 +104,7 @@ func (t *test) injectFaults(ctx context.Context) []faults.Phase {
 	if t.hasKills() { // some are aimed at the leader
 		nemesis.Askers = members.NewAskers(t.cluster.Net, t.Nodes(), nemesis.Board)
 	}
-	var wg sync.WaitGroup
-	for _, d := range faults.NewDisturbances(t.nemesis, t.Nodes(), t.interval, t.seed) {
-		wg.Go(func() { nemesis.Run(ctx, d) })
-	}
-	wg.Wait()
+	nemesis.Play(ctx, faults.Program{Seed: t.seed, Drawn: t.nemesis, Interval: t.interval})
 	return nemesis.Record()
 }
 

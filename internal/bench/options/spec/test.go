@@ -81,6 +81,19 @@ type Faults struct {
 	StaleFrom   time.Duration   // when a challenge starts to make seq-kv stale, or 0
 	// AsMaelstrom kills, restarts and pauses nodes as Maelstrom does; see faults.ProcessFaults.
 	AsMaelstrom bool
+	// HasState says that the load writes data which the nodes must keep, and which a kill can lose.
+	HasState bool
+}
+
+// Program returns what the nemesis plays.
+func (f Faults) Program(seed uint64) faults.Program {
+	p := faults.Program{
+		Seed: seed, Plan: f.Plan.Lines, Drawn: f.Drawn, Interval: f.Interval, First: f.First,
+	}
+	if f.LastCut != nil {
+		p.LastCut, p.LastCutAt = f.LastCut.Node, f.LastCut.At
+	}
+	return p
 }
 
 // Names returns the names of the faults, whether they are drawn, planned or InScenarios.

@@ -18,6 +18,7 @@ type Machine struct {
 	Nodes     process.Launcher
 	Saturated bool                       // the CPUs have no idle time
 	Strain    func() func() clock.Strain // measures each phase of a test
+	Sleep     clock.Sleeper              // of the nemesis; it may stall
 	// Starting gets the directory of each test, and a function that ends the test with an error.
 	Starting func(dir string, fail func(error))
 	// Ended gets the evidence of each test before it is judged.

@@ -6,13 +6,15 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
+	"maelraft/internal/bench/cluster/clock"
 	"maelraft/internal/bench/cluster/members"
 	"maelraft/internal/bench/cluster/protocol"
 	"maelraft/internal/bench/faults/faultplan"
+	"maelraft/internal/bench/history"
+	"maelraft/internal/bench/workload/linkv"
 	"maelraft/internal/testkit/short"
 )
 
@@ -21,12 +23,16 @@ func drawFitted(t *testing.T, names, nodes []string, limit time.Duration, seed u
 	return disturb(t, nodes, func(n *Nemesis) {
 		n.Strict, n.Limit = true, limit
 		first := Window{Earliest: Margin(limit), Latest: limit - Margin(limit), PacesCuts: seed%2 == 0}
-		var wg sync.WaitGroup
-		for _, d := range n.Schedules(names, min(limit/2, 10*time.Second), first, seed) {
-			wg.Go(func() { n.Run(context.Background(), d) })
-		}
-		wg.Wait()
+		interval := min(limit/2, 10*time.Second)
+		n.Play(context.Background(), Program{Drawn: names, Interval: interval, First: first, Seed: seed})
 	})
+}
+
+// missedBy reviews the faults beside a load that has never stalled.
+func missedBy(n *Nemesis, drawn []string, plan faultplan.Plan) []Miss {
+	ran := func(from, to time.Duration) time.Duration { return to - from }
+	ops := n.Recorder.History(history.Header{}).Ops
+	return n.Review(drawn, plan, Load{Ops: ops, End: n.Limit, Ran: ran})
 }
 
 func TestEachFittedFaultHappensInTime(t *testing.T) {
@@ -47,7 +53,7 @@ func TestEachFittedFaultHappensInTime(t *testing.T) {
 			}
 			checkFittedFault(t, about, n, name)
 		}
-		if got := n.Missed(names, nil); !slices.Equal(got, want) {
+		if got := missedBy(n, names, nil); !slices.Equal(got, want) {
 			t.Errorf("%s: missed %v, want %v", about, got, want)
 		}
 	}
@@ -80,8 +86,8 @@ func TestFittingKeepsTheOtherDraws(t *testing.T) {
 	for seed := range uint64(100) {
 		n := &Nemesis{Nodes: protocol.Names(2 + int(seed%4)), Strict: true}
 		for _, name := range without(Names, Members) {
-			usual := NewDisturbances([]string{name}, n.Nodes, interval, seed)[0]
-			fitted := n.Schedules([]string{name}, interval, w, seed)[0]
+			usual := newSchedule(name, n.Nodes, interval, seed)
+			fitted := n.schedules(Program{Drawn: []string{name}, Interval: interval, First: w, Seed: seed})[0]
 			want := usual.first()
 			if name != Partition {
 				want = min(max(want, w.Earliest), w.Latest)
@@ -90,7 +96,7 @@ func TestFittingKeepsTheOtherDraws(t *testing.T) {
 				t.Errorf("seed %d: %s starts at %v, want %v", seed, name, got, want)
 			}
 			for range 8 {
-				a, b := usual.begin("n0"), fitted.begin("n0")
+				a, b := drawFor(usual, "n0"), drawFor(fitted, "n0")
 				isSame := a.isEmpty() || fmt.Sprint(*a) == fmt.Sprint(*b)
 				if !isSame || usual.gap() != fitted.gap() {
 					t.Fatalf("seed %d: %+v became %+v", seed, a, b)
@@ -118,7 +124,8 @@ func TestFirstFaultPrecedesThoseThatCanPreventIt(t *testing.T) {
 func TestMissedLines(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string][]Miss{
-		"1 2 kill n0\n1 1 pause n1\n3 end loss":     nil,
+		"1 1 kill n0\n1 1.001 pause n1\n3 end loss": nil,
+		"1 1 pause n1":                              {{Request{Pause, 1}, NoOverlap}},
 		"1 3 kill n0\n2 end pause n0":               nil,
 		"1 2 kill follower":                         nil,
 		"1 3 kill n0\n1.5 2 pause n0":               {{Request{Pause, 2}, NodesDown}},
@@ -131,14 +138,87 @@ func TestMissedLines(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, strict := range []bool{false, true} {
-			n := disturb(t, protocol.Names(3), func(n *Nemesis) {
-				n.Strict = strict
-				n.Play(context.Background(), plan, 1)
-			})
-			if got := n.Missed(nil, plan); !slices.Equal(got, want) {
-				t.Errorf("%q, strict %v: missed %v, want %v", text, strict, got, want)
+		n := disturb(t, protocol.Names(3), func(n *Nemesis) {
+			n.Strict = true
+			n.Play(context.Background(), Program{Plan: plan})
+		})
+		if got := missedBy(n, nil, plan); !slices.Equal(got, want) {
+			t.Errorf("%q: missed %v, want %v", text, got, want)
+		}
+	}
+}
+
+// A stall of the bench delays its steps, and stops the load.
+func TestFaultMustOverlapTheLoad(t *testing.T) {
+	t.Parallel()
+	plan, _ := faultplan.Parse("2 3 partition n0")
+	const ms = time.Millisecond
+	for _, c := range []struct {
+		from, until, healed time.Duration
+		want                []Miss
+	}{
+		{1000 * ms, 2400 * ms, 3000 * ms, nil},
+		{1000 * ms, 2900 * ms, 3901 * ms, nil}, // it makes up for its time
+		{1000 * ms, 3600 * ms, 0, []Miss{{Request{Partition, 1}, NoOverlap}}},
+		{1000 * ms, 5000 * ms, 0, []Miss{{Request{Partition, 1}, NoTime}}},
+		{2600 * ms, 3500 * ms, 3500 * ms, nil},
+		{2400 * ms, 3500 * ms, 3500 * ms, []Miss{{Request{Partition, 1}, NoOverlap}}},
+	} {
+		n := disturb(t, protocol.Names(3), func(n *Nemesis) {
+			n.Sleep = func(ctx context.Context, d time.Duration) bool {
+				if end := n.Recorder.Now() + d; c.from < end && end < c.until {
+					d += c.until - end
+				}
+				return clock.Sleep(ctx, d)
 			}
+			n.Play(context.Background(), Program{Plan: plan})
+		})
+		ran := func(from, to time.Duration) time.Duration {
+			return to - from - max(min(to, c.until)-max(from, c.from), 0)
+		}
+		got := n.Review(nil, plan, Load{End: planLimit, Ran: ran})
+		e := n.Record()[1].Begun
+		if !slices.Equal(got, c.want) || e.ended.Time != c.healed || e.Idle != (got != nil) {
+			t.Errorf("%+v: missed %v, and healed at %v", c, got, e.ended.Time)
+		}
+	}
+}
+
+func TestKillMustLieBetweenAWriteAndARead(t *testing.T) {
+	t.Parallel()
+	plan, _ := faultplan.Parse("1 1.5 kill n0\n1.2 1.3 pause n1\n2 2.5 wipe n1")
+	const ms = time.Millisecond
+	kill, wipe := Request{Kill, 1}, Request{faultplan.Wipe, 3}
+	for _, c := range []struct {
+		write, read time.Duration
+		starts      string
+		want        []Miss
+	}{
+		{500 * ms, 3000 * ms, "[1s 1.2s 2s]", nil},
+		{500 * ms, 1800 * ms, "[1s 1.2s 2s]", []Miss{{wipe, NoRead}}},
+		{2200*ms - 1, 3900 * ms, "[1.2s 2.2s 3.2s]", nil}, // the kills keep their distance
+		{3200*ms - 1, 3900 * ms, "[1.2s 3.2s]", []Miss{{wipe, NoTime}}},
+		{5000 * ms, 5000 * ms, "[1.2s]", []Miss{{kill, NoWrite}, {wipe, NoWrite}}},
+	} {
+		n := disturb(t, protocol.Names(3), func(n *Nemesis) {
+			n.Strict, n.HasState = true, true
+			perform := func(o history.Operation) {
+				op := &history.Op{Operation: o, Phase: history.Load, Outcome: history.OK}
+				n.Recorder.Invoke(op)
+				n.Recorder.Return(op)
+			}
+			time.AfterFunc(c.write, func() { perform(&linkv.Write{}) })
+			time.AfterFunc(c.read, func() { perform(&linkv.Read{}) })
+			n.Play(context.Background(), Program{Plan: plan})
+			time.Sleep(time.Minute)
+		})
+		var starts []time.Duration
+		for _, e := range n.played {
+			starts = append(starts, e.began.Time)
+		}
+		got := missedBy(n, nil, plan)
+		if !slices.Equal(got, c.want) || fmt.Sprint(starts) != c.starts {
+			t.Errorf("%+v: missed %v after %v", c, got, starts)
 		}
 	}
 }
@@ -150,7 +230,7 @@ func TestStoredPlanMissesNoFault(t *testing.T) {
 	for seed := range uint64(40) {
 		lines := drawFitted(t, []string{Kill, Pause}, nodes, planLimit, seed).Drawn()
 		plan, _ := faultplan.Parse(strings.Join(lines, "\n")) // play checks it
-		if missed := play(t, nodes, lines...).Missed(nil, plan); missed != nil {
+		if missed := missedBy(play(t, nodes, lines...), nil, plan); missed != nil {
 			t.Errorf("seed %d misses %v:\n%s", seed, missed, strings.Join(lines, "\n"))
 		}
 	}

@@ -1,9 +1,9 @@
 package faults
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	"maelraft/internal/bench/cluster/clock"
 	"maelraft/internal/bench/cluster/members"
@@ -11,55 +11,86 @@ import (
 	"maelraft/internal/bench/faults/faultplan"
 )
 
-// plannedEpisode turns a line of a plan into an episode. leader is "" if it is unknown.
-func (n *Nemesis) plannedEpisode(l faultplan.Line, leader string, seed uint64) *episode {
-	e := &episode{
-		Fault: l.Fault, Kind: strings.TrimSpace(l.Fault + " " + l.Value()),
-		Loss:      l.Fault == Loss && len(l.Targets) == 0,
-		Duplicate: l.Fault == Duplicate, Reorder: l.Fault == Reorder,
-		line: l.Number, share: l.Percent / 100, delay: l.Delay,
+// resolve names the nodes of a fault's line, and sets its effects. leader is "" if it is unknown.
+func (n *Nemesis) resolve(e *episode, leader string) {
+	e.leader = leader
+	var followers []string
+	if e.isPlanned() {
+		leader, followers = n.castRoles(e)
+	} else if e.aimed {
+		n.aimDrawn(e)
 	}
-	followers := n.candidates(l, leader, seed)
-	wantsLeader := l.Count(faultplan.Leader, n.Nodes) > 0
-	e.aimed = wantsLeader && leader != ""
-	e.lacksLeader = wantsLeader && leader == ""
-	if leader == "" && l.HasRoles(n.Nodes) {
-		var taken []string
-		if wantsLeader {
-			leader, followers = followers[0], followers[1:]
-			taken = append(taken, leader+" as the leader")
-		}
-		for _, id := range followers[:l.Count(faultplan.Follower, n.Nodes)] {
-			taken = append(taken, id+" as a follower")
-		}
-		e.Guess = guess(l.From, fmt.Sprintf("line %d of the plan", l.Number), taken...)
-	}
-	l.Targets = l.Resolve(n.Nodes, leader, followers)
-	n.setTargets(e, l)
-	return e
-}
-
-// setTargets gives an episode the nodes or the links of a line whose targets are resolved.
-func (n *Nemesis) setTargets(e *episode, l faultplan.Line) {
+	e.line.Targets = e.line.Resolve(n.Nodes, leader, followers)
+	l := e.line
 	if len(l.Targets) == 0 {
+		e.Loss, e.Duplicate, e.Reorder = l.Fault == Loss, l.Fault == Duplicate, l.Fault == Reorder
 		return
 	}
+	e.setTargets(n.Nodes)
+	if hit := len(e.Killed) + len(e.Paused); hit > 0 && e.isPlanned() {
+		e.Kind = l.Fault + " " + hitOf(hit, len(n.Nodes), e.aimed)
+	}
+}
+
+// castRoles returns the nodes that stand for the roles in a line of a plan.
+func (n *Nemesis) castRoles(e *episode) (leader string, followers []string) {
+	l := e.line
+	leader, followers = e.leader, n.candidates(l, e.leader, e.seed)
+	e.aimed = e.needsLeader && leader != ""
+	if leader != "" || !l.HasRoles(n.Nodes) {
+		return leader, followers
+	}
+	var taken []string
+	if e.needsLeader {
+		leader, followers = followers[0], followers[1:]
+		taken = append(taken, leader+" as the leader")
+	}
+	for _, id := range followers[:l.Count(faultplan.Follower, n.Nodes)] {
+		taken = append(taken, id+" as a follower")
+	}
+	e.Guess = guess(l.From, fmt.Sprintf("line %d of the plan", l.Number), taken...)
+	return leader, followers
+}
+
+// aimDrawn makes a drawn fault hit the leader, or else the node that was drawn for that case.
+func (n *Nemesis) aimDrawn(e *episode) {
+	e.line.Targets = only(cmp.Or(e.leader, e.instead))
+	if e.leader != "" {
+		return
+	}
+	if e.needsLeader {
+		e.Kind += " (random node: no leader known)"
+	} else {
+		e.Kind = e.Fault + " " + hitOne
+	}
+	// A kill or a pause only draws the leader among other targets, so the nodes need not have one.
+	if e.needsLeader || n.haveLeaders() {
+		e.Guess = guess(e.line.From, "a "+e.Fault, e.instead+" as the leader")
+	}
+}
+
+// only returns the targets of a line that names one group of nodes.
+func only(nodes ...string) []faultplan.Target { return []faultplan.Target{{nodes}} }
+
+// setTargets gives an episode the nodes or the links of its line.
+func (e *episode) setTargets(nodes []string) {
+	l := e.line
 	switch first := l.Targets[0][0]; l.Fault {
 	case Partition, OneWay:
-		e.Grudge = linksOf(l, n.Nodes)
+		e.Grudge = linksOf(l, nodes)
 	case faultplan.SlowDisk:
 		e.slowDisk = first
 	case Kill, PowerCut, faultplan.Wipe:
-		e.Killed, e.Kind = first, l.Fault+" "+hitOf(len(first), len(n.Nodes), e.aimed)
+		e.Killed = first
 	case Pause:
-		e.Paused, e.Kind = first, Pause+" "+hitOf(len(first), len(n.Nodes), e.aimed)
+		e.Paused = first
 	case Slow, Loss:
 		hasOneGroup := len(l.Targets) == 1 && len(l.Targets[0]) == 1
 		if l.Fault == Slow && hasOneGroup {
 			e.Slow = first
 			return
 		}
-		e.Links, e.resolved = linksOf(l, n.Nodes), l
+		e.Links = linksOf(l, nodes)
 	}
 }
 
