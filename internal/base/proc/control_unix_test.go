@@ -131,7 +131,7 @@ func TestUsageIncludesWrappedNodes(t *testing.T) {
 			}
 			return listing, err
 		}
-		if memory, cpu := p.Memory(), p.ProcessorTime(); memory < 1<<40 || cpu < time.Hour {
+		if memory, cpu := p.Memory(0), p.ProcessorTime(); memory < 1<<40 || cpu < time.Hour {
 			t.Errorf("%d bytes and %v", memory, cpu)
 		}
 	})

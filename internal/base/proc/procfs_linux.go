@@ -75,6 +75,21 @@ func entryOf(s procfs.ProcStat) entry {
 	}
 }
 
+// proportionalSize returns the resident bytes of a process, with each page divided among the
+// processes that share it. If the kernel withholds that figure, all pages count in full.
+func proportionalSize(e entry) int64 {
+	p, err := procfs.NewProc(e.pid)
+	if err != nil {
+		return 0 // it has exited
+	}
+	rollup, err := p.ProcSMapsRollup()
+	if err != nil {
+		s, _ := p.Stat() // it may have exited since the listing
+		return int64(s.ResidentMemory())
+	}
+	return int64(rollup.Pss)
+}
+
 // stateOfThreads returns the state of the most active thread. The state of a process is that of its main
 // thread, while the others may still write to stdout or hold a lock on a file.
 func stateOfThreads(s procfs.ProcStat) state {

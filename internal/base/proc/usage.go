@@ -5,10 +5,28 @@ import "time"
 // memoryMaxAge is how old a figure of memory may be. A test polls it for all nodes.
 const memoryMaxAge = 500 * time.Millisecond
 
-// Memory returns the resident bytes of the node's processes, or 0 if they are unknown.
-func (p *Process) Memory() (sum int64) {
-	for _, e := range p.members(min(memoryMaxAge, time.Since(p.started))) {
+// Memory returns the resident bytes of the node's processes, or 0 if they are unknown. Shared pages
+// count once if that decides whether the result exceeds limit.
+func (p *Process) Memory(limit int64) int64 {
+	return memoryOf(p.members(min(memoryMaxAge, time.Since(p.started))), limit, proportionalSize)
+}
+
+// memoryOf calls share only if it must, because the kernel then visits each page of the process.
+func memoryOf(members []entry, limit int64, share func(entry) int64) int64 {
+	var sum, largest int64
+	for _, e := range members {
 		sum += e.memory
+		largest = max(largest, e.memory)
+	}
+	if largest > limit {
+		return largest
+	}
+	// A process that exits during a pass leaves its share to the others, so an excess must repeat.
+	for pass := 0; pass < 2 && sum > limit; pass++ {
+		sum = 0
+		for _, e := range members {
+			sum += share(e)
+		}
 	}
 	return sum
 }

@@ -144,7 +144,7 @@ func launch(node func([]string, *gate, io.Reader, io.WriteCloser, io.Writer) int
 				g.close(false)
 			},
 			Pause:  g.close,
-			Memory: func() int64 { return 0 },
+			Memory: func(int64) int64 { return 0 },
 
 			Processor: func() time.Duration { return 0 },
 		}, nil

@@ -17,7 +17,7 @@ import (
 	"maelraft/internal/bench/cluster/protocol"
 )
 
-// memoryPeriod is the interval between checks of a node's memory use.
+// memoryPeriod is the shortest interval between checks of a node's memory use.
 const memoryPeriod = 500 * time.Millisecond
 
 // Cluster is a set of running nodes and the network between them. Stop ends every process and
@@ -228,8 +228,12 @@ func (c *Cluster) LastWords() map[string][]string {
 
 // watchMemory reports a violation if the process exceeds MaxRSS.
 func (c *Cluster) watchMemory(p *process) {
-	for c.MaxRSS > 0 && clock.Sleep(p.ctx, memoryPeriod) {
-		if rss := p.Memory(); rss > c.MaxRSS {
+	period := memoryPeriod
+	for c.MaxRSS > 0 && clock.Sleep(p.ctx, period) {
+		begun := time.Now()
+		rss := p.Memory(c.MaxRSS)
+		period = max(memoryPeriod, 10*time.Since(begun)) // shared memory is slow to measure
+		if rss > c.MaxRSS {
 			c.abort(p.ctx, (&protocol.Fault{
 				Why:  fmt.Sprintf("it uses %d MiB of memory, more than --max-rss %d", rss>>20, c.MaxRSS>>20),
 				Asks: "a long-running node keeps its memory bounded", Mild: true,

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"maelraft/internal/base/proc"
@@ -182,4 +183,22 @@ func TestCrashedNodeHasItsProcessorTime(t *testing.T) {
 	}
 	node.Kill()
 	_, _, _ = node.Stdin.Close(), node.Stdout.Close(), node.Stderr.Close()
+}
+
+func TestSlowMeasurementsOfMemoryAreRare(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		var spent time.Duration
+		measure := func(int64) int64 {
+			time.Sleep(time.Second)
+			spent += time.Second
+			return 0
+		}
+		c := &Cluster{MaxRSS: 1}
+		c.watchMemory(&process{ctx: ctx, Running: &Running{Memory: measure}})
+		if spent != 6*time.Second {
+			t.Errorf("measuring took %v of a minute", spent)
+		}
+	})
 }

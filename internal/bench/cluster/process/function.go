@@ -29,7 +29,7 @@ func Function(node func(ctx context.Context, in io.Reader, out, errs io.Writer) 
 		return &Running{
 			Stdin: stdin, Stdout: stdout, Stderr: stderr, Wait: func() string { return <-status },
 			Kill: kill, Pause: func(bool) {},
-			Memory: func() int64 { return 0 }, Processor: func() time.Duration { return 0 },
+			Memory: func(int64) int64 { return 0 }, Processor: func() time.Duration { return 0 },
 		}, nil
 	}
 }

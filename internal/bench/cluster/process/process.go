@@ -73,8 +73,9 @@ type Running struct {
 	Kill func()
 	// Pause suspends or resumes the program.
 	Pause func(bool)
-	// Memory returns the bytes of memory that the program uses, 0 if unknown.
-	Memory func() int64
+	// Memory returns the bytes of memory that the program uses, 0 if unknown. The figure is only
+	// exact enough to say whether they exceed limit.
+	Memory func(limit int64) int64
 	// Processor returns the CPU time that the program has used, 0 if unknown.
 	Processor func() time.Duration
 	// Err, if set, returns the evidence that Kill or Pause has not taken effect, or nil. Without

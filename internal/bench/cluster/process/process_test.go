@@ -94,7 +94,7 @@ func TestChildrenEndWithTheirNode(t *testing.T) {
 	await(t, 3, mark)
 	// A figure may be from before the children had started.
 	for end := time.Now().Add(20 * time.Second); ; time.Sleep(5 * time.Millisecond) {
-		with, without := r.Memory(), lone.Memory()
+		with, without := r.Memory(1<<40), lone.Memory(1<<40)
 		if with >= without*3/2 && without > 0 {
 			break
 		}
