@@ -61,6 +61,21 @@ func TestTemporaryDirectoryLastsAsLongAsItsTest(t *testing.T) {
 	}
 }
 
+func TestNodesShareAWorkingDirectoryOnlyWithQuirks(t *testing.T) {
+	t.Parallel()
+	const script = `mkdir mine || echo shared >>"$TMPDIR/found"; exec "$NODE"`
+	for flag, want := range map[string]bool{"--test-count=2": false, "--maelstrom-quirks": true} {
+		at := t.TempDir()
+		cmd := maelraftIn(at, "test", flag, "--bin", "/bin/sh", "--nodes", "probe0,n1",
+			"--time-limit", "0.3", "--", "-c", script)
+		cmd.Env = append(cmd.Env, "TMPDIR="+at, "NODE="+self)
+		out, _ := cmd.CombinedOutput() // a busy machine may leave no verdict
+		if _, err := os.Stat(filepath.Join(at, "found")); (err == nil) != want {
+			t.Errorf("%s: want a shared directory: %t\n%s", flag, want, out)
+		}
+	}
+}
+
 // With the kill nemesis, the bench gives our own node a data directory by default.
 func TestKillsOutOfTheBoxInRealTime(t *testing.T) {
 	short.Skip(t, "it runs a cluster for seconds of real time")

@@ -99,7 +99,7 @@ func inspectInterpreter(dir, name string) string {
 	path, note := name, ""
 	if !filepath.IsAbs(name) {
 		path, _ = filepath.Abs(filepath.Join(dir, name))
-		note = ". A relative path starts at the node's working directory, so it means " + path
+		note = ". A relative path starts at the node's working directory: give the full path"
 	}
 	why := inspectPath(path)
 	if why == "" {

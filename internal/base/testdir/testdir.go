@@ -1,5 +1,5 @@
-// Package testdir finds the temporary directory of a test, in which maelraft's node keeps its log
-// if it has no data directory.
+// Package testdir finds the temporary directory of a test. The bench puts the nodes' working
+// directories there, and maelraft's node its log if it has no data directory.
 //
 // Maelstrom restarts a killed node with the same arguments, and names neither a directory nor the
 // test. It runs one test at a time, so the directory is named after its process (tester.go). A
@@ -26,8 +26,8 @@ import (
 // Variable is the environment variable in which a tester may name the directory of one test.
 const Variable = "MAELRAFT_TMPDIR"
 
-// New returns a value of Variable for a test that this process runs. The first node that needs the
-// directory creates it, and the caller removes it after the test.
+// New returns a value of Variable for a test that this process runs. The directory is created when
+// it is first needed, and the caller removes it after the test.
 func New() (string, error) {
 	return inRoot(fmt.Sprintf("%d-%s", os.Getpid(), rand.Text()))
 }

@@ -6,8 +6,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-
-	"maelraft/internal/bench/cluster/process"
 )
 
 // This file decides which program the nodes run, and what the bench knows about it.
@@ -64,10 +62,6 @@ func RefuseStray(args []string) error {
 
 // warnings describes the arguments for the nodes that are probably mistakes.
 func (o Request) warnings() (all []string) {
-	dir := os.TempDir()
-	if o.Added.AsMaelstrom {
-		dir = process.MaelstromDir()
-	}
 	for _, arg := range o.NodeArgs {
 		if flag := mangledFlag(arg); flag != "" {
 			all = append(all, fmt.Sprintf("WARN %s starts with a typographic dash, so it is an "+
@@ -75,8 +69,8 @@ func (o Request) warnings() (all []string) {
 		}
 		if _, err := os.Stat(arg); err == nil && !filepath.IsAbs(arg) {
 			full, _ := filepath.Abs(arg) // on error, the hint merely lacks the path
-			all = append(all, fmt.Sprintf("WARN nodes run in %s and will not find %s there: "+
-				"give its full path, %s", dir, arg, full))
+			all = append(all, fmt.Sprintf("WARN nodes run in another directory and will not find "+
+				"%s there: give its full path, %s", arg, full))
 		}
 	}
 	if o.MaxOutage > o.TimeLimit {

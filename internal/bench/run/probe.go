@@ -2,6 +2,7 @@ package run
 
 import (
 	"context"
+	"os"
 
 	"maelraft/internal/bench/cluster/members"
 	"maelraft/internal/bench/cluster/network"
@@ -13,6 +14,7 @@ import (
 // probe tries the bench's own requests on a throwaway node, if the test needs them, and decides
 // whether the nodes are polled for their status.
 func (b *bench) probe(ctx context.Context, cfg process.Config) (err error) {
+	defer os.RemoveAll(b.tempDir) // a real node may have the probe's name
 	b.watched = b.spec.Nodes.Watch
 	if b.spec.Nodes.Probe {
 		b.announceProbe("status (--watch-leader off skips this)")

@@ -2,6 +2,7 @@ package run
 
 import (
 	"context"
+	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -44,7 +45,7 @@ type bench struct {
 	presenter presenter
 	out       *terminal.Printer
 	dir       *store.Dir
-	tempDir   string // where maelraft's node keeps its log without a data directory, or ""
+	tempDir   string // has the nodes' working directories (see package testdir), or is ""
 	journal   *network.Journal
 	workload  workload.Workload
 	fail      context.CancelCauseFunc
@@ -83,7 +84,9 @@ func Test(ctx context.Context, t spec.Test, stdout io.Writer) (store.Result, err
 	if t.Output.AsMaelstrom {
 		b.presenter = maelstromPresenter{b: b, oldData: oldDataWarning(t.Nodes)}
 	}
-	b.useMachine(inprocess.From(ctx))
+	if err := b.useMachine(inprocess.From(ctx)); err != nil {
+		return store.Result{}, err
+	}
 	defer os.RemoveAll(b.tempDir) // after an error, a later test removes it
 	if err := b.presenter.open(); err != nil {
 		return store.Result{}, err
@@ -94,7 +97,7 @@ func Test(ctx context.Context, t spec.Test, stdout io.Writer) (store.Result, err
 // useMachine chooses how nodes are started and time passes. For a running cluster, the bench
 // launches local proxies. Nodes that are functions run under testing/synctest, where the load of
 // the real machine has no effect.
-func (b *bench) useMachine(m inprocess.Machine) {
+func (b *bench) useMachine(m inprocess.Machine) (err error) {
 	b.machine, b.clock, b.sleep, b.busy = m, clock.New(), clock.SleepExactly, clock.Saturation
 	switch nodes := b.spec.Nodes; {
 	case m.Nodes != nil:
@@ -106,14 +109,20 @@ func (b *bench) useMachine(m inprocess.Machine) {
 		b.launch = process.Function(transport.Attach(nodes.Cluster, transport.NewTest()))
 	case nodes.MaelstromLauncher:
 		b.launch = process.MaelstromProgram(nodes.Bin)
-	default:
+	case b.spec.Rules.Quirks: // Maelstrom's nodes share a working directory
 		b.tempDir, _ = testdir.New() // after an error, a node that needs it reports the same one
-		b.launch = process.Program(nodes.Bin, testdir.Variable+"="+b.tempDir)
+		b.launch = process.ProgramIn(os.TempDir(), nodes.Bin, testdir.Variable+"="+b.tempDir)
+	default:
+		if b.tempDir, err = testdir.New(); err != nil {
+			return fmt.Errorf("cannot create the nodes' working directories in TMPDIR: %w", err)
+		}
+		b.launch = process.Program(b.tempDir, nodes.Bin, testdir.Variable+"="+b.tempDir)
 	}
 	b.evidence.Gauge.Measure = m.Strain
 	if m.Strain == nil {
 		b.evidence.Gauge.Measure = func() func() clock.Strain { return b.watch.Strain(b.busy) }
 	}
+	return nil
 }
 
 // run opens the files of the test, runs it, closes them, and concludes.

@@ -34,7 +34,7 @@ func startScripts(t *testing.T, script string, limit time.Duration) error {
 
 func startAndFail(t *testing.T, script string, limit time.Duration, fail func(error)) error {
 	t.Helper()
-	config := testConfig(t, 3, Program("/bin/sh"), "-c", script)
+	config := testConfig(t, 3, Program(t.TempDir(), "/bin/sh"), "-c", script)
 	config.InitLimit, config.Fail = limit, fail
 	c, err := Start(t.Context(), config)
 	if err == nil {
@@ -101,7 +101,7 @@ func TestSlowNodeHasNotCrashed(t *testing.T) {
 func startShell(t *testing.T, first string) *Cluster {
 	t.Helper()
 	script := first + "; read init; " + printInitOK + "; cat"
-	c, err := Start(t.Context(), testConfig(t, 1, Program("/bin/sh"), "-c", script))
+	c, err := Start(t.Context(), testConfig(t, 1, Program(t.TempDir(), "/bin/sh"), "-c", script))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -173,7 +173,7 @@ func TestProcessorTimeNeverDecreases(t *testing.T) {
 func TestCrashedNodeHasItsProcessorTime(t *testing.T) {
 	t.Parallel()
 	const script = "i=0; while [ $i -lt 20000 ]; do i=$((i+1)); done"
-	node, err := Program("/bin/sh")("n0", []string{"-c", script})
+	node, err := Program(t.TempDir(), "/bin/sh")("n0", []string{"-c", script})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -64,12 +64,27 @@ func TestErrorLogIsBounded(t *testing.T) {
 // launch starts a shell script as a node.
 func launch(t *testing.T, script string) *Running {
 	t.Helper()
-	r, err := Program("/bin/sh")("n0", []string{"-c", script})
+	r, err := Program(t.TempDir(), "/bin/sh")("n0", []string{"-c", script})
 	if err != nil {
 		t.Skip(err)
 	}
 	t.Cleanup(r.Kill)
 	return r
+}
+
+func TestRestartKeepsTheWorkingDirectory(t *testing.T) {
+	t.Parallel()
+	start := Program(t.TempDir(), "/bin/sh")
+	for _, script := range []string{"mkdir mine", "rmdir mine"} {
+		r, err := start("n0", []string{"-c", script})
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(r.Kill)
+		if status := r.Wait(); status != "exit status 0" {
+			t.Errorf("%s: %s", script, status)
+		}
+	}
 }
 
 // Killing a node kills its children, even those in another process group. Their memory counts as

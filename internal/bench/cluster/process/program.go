@@ -3,6 +3,7 @@ package process
 import (
 	"io"
 	"os"
+	"path/filepath"
 
 	"maelraft/internal/base/proc"
 )
@@ -16,11 +17,19 @@ const CanMeasure = proc.Supported
 // CheckBin returns an error with advice if the program that --bin names cannot be started.
 func CheckBin(bin string) error { return proc.CheckBin(bin) }
 
-// Program returns a Launcher for a program, with some variables added to its environment. The
-// program runs in the temporary directory, away from the user's files.
-func Program(bin string, env ...string) Launcher { return ProgramIn(os.TempDir(), bin, env...) }
+// Program is like ProgramIn, but gives each node its own working directory below root. The caller
+// removes root.
+func Program(root, bin string, env ...string) Launcher {
+	return func(id string, args []string) (*Running, error) {
+		dir := filepath.Join(root, "work-"+id)
+		if err := os.MkdirAll(dir, 0o700); err != nil {
+			return nil, err
+		}
+		return ProgramIn(dir, bin, env...)(id, args)
+	}
+}
 
-// ProgramIn is Program with a working directory, or "" for ours.
+// ProgramIn returns a Launcher for a program that runs in dir, with env added to its environment.
 func ProgramIn(dir, bin string, env ...string) Launcher {
 	return func(_ string, args []string) (*Running, error) {
 		p, err := proc.Start(dir, bin, args, env)

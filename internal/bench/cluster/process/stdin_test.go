@@ -9,7 +9,7 @@ func TestANodeThatClosesItsStdinHasCrashed(t *testing.T) {
 	t.Parallel()
 	const script = "read init; exec <&-; " + printInitOK + "; sleep 600"
 	failures := make(chan error, 1)
-	config := testConfig(t, 1, Program("/bin/sh"), "-c", script)
+	config := testConfig(t, 1, Program(t.TempDir(), "/bin/sh"), "-c", script)
 	config.MustRead, config.Fail = true, func(err error) { failures <- err }
 	c, err := Start(t.Context(), config)
 	if err != nil {
