@@ -16,15 +16,15 @@ type Disks struct {
 	FoundUnsynced bool `json:"found_unsynced,omitempty"`
 	// Kept says for some files why the bench did not know what was durable, and so took nothing.
 	Kept map[string]string `json:"kept,omitempty"`
-	// MayHideLoss is the first file in Kept that had data which may not have been durable, or "".
+	// MayHideLoss is the first file in Kept that a node has written while it served, or "".
 	MayHideLoss string `json:"may_hide_loss,omitempty"`
 	// Outside is the path of a file that a node has written outside its directory while it served,
 	// or "".
 	Outside string `json:"outside,omitempty"`
 	// Unreached is a file that a node has written while it served, if no power cut has checked any.
 	Unreached string `json:"unreached,omitempty"`
-	// Checked reports that some power cut knew what was durable in a file that its node had written
-	// while it served. GaveUp reports that the bench could not complete some power cut.
+	// Checked reports that some power cut has put a file at risk that its node had written while
+	// it served. GaveUp reports that the bench could not complete some power cut.
 	Checked bool `json:"checked,omitempty"`
 	GaveUp  bool `json:"gave_up,omitempty"`
 	// HadFiles reports that some power cut has found a file in its node's directory.

@@ -41,9 +41,9 @@ func missedDiskFault(e *Evidence) (found []cause) {
 	if e.DiskFailure != nil {
 		return []cause{forBoth(about, checker.Unknown, e.DiskFailure.Error())}
 	}
-	if why := e.whyCutsCheckedNothing(); why != "" {
+	if why := e.whyDataWasNotAtRisk(); why != "" {
 		found = append(found, forStrict(about, checker.Unknown,
-			"No power cut could check what the nodes stored: "+why))
+			"No power cut could check all that the nodes stored: "+why))
 	}
 	if e.Disks.Undelayed && e.Disks.DelayedSyncs == 0 {
 		found = append(found, forStrict(about, checker.Unknown,
@@ -53,33 +53,26 @@ func missedDiskFault(e *Evidence) (found []cause) {
 	return found
 }
 
-// whyCutsCheckedNothing returns a cause and a remedy if the nodes have stored data, and no power
-// cut has checked any. Otherwise it returns "".
-func (e *Evidence) whyCutsCheckedNothing() string {
+// whyDataWasNotAtRisk returns a cause and a remedy if the power cuts could not reach a file that
+// may hold a node's state. Otherwise it returns "". A file that they did reach is no excuse,
+// because it may be only a log.
+func (e *Evidence) whyDataWasNotAtRisk() string {
 	d := e.Disks
 	switch {
-	case d.Checked:
+	case d.Outside != "":
+		return printable.Sprintf("a node wrote %s, which is outside its directory. Store data in "+
+			"the directory of --data-flag, and log there or to stderr.", d.Outside)
 	case d.MayHideLoss != "" && e.Test.Faults.InScenarios != "":
 		// The user has not asked for these cuts. The result lists the file as not checked.
 	case d.MayHideLoss != "":
 		return printable.Sprintf("%s was left unchanged, because %s. Let the node itself open the "+
-			"file by name, either never or always with O_DSYNC, and write it with plain calls. "+
+			"file by name, write it with plain calls, and call fsync. "+
 			"Or use kill instead of power-cut.", d.MayHideLoss, d.Kept[d.MayHideLoss])
-	case d.Outside != "" && !e.storesInService():
-		return printable.Sprintf("a node wrote %s, which is outside its directory. Store data in "+
-			"the directory of --data-flag, and log to stderr.", d.Outside)
 	case d.Unreached != "":
 		return printable.Sprintf("no cut came after a node had written %s or another file. Cut the "+
 			"power of the nodes that store data, after some load.", d.Unreached)
 	}
 	return ""
-}
-
-// storesInService reports whether the nodes have used a key-value service. Their state is then
-// taken to be there, and a file elsewhere to be a log.
-func (e *Evidence) storesInService() bool {
-	uses := e.load().Net.Services
-	return uses["lin-kv"].Requests+uses["seq-kv"].Requests+uses["lww-kv"].Requests > 0
 }
 
 // refusedRing names the refusal of io_uring as a possible cause of an error.

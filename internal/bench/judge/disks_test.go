@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"maelraft/internal/bench/checker"
-	"maelraft/internal/bench/cluster/network"
 	"maelraft/internal/bench/cluster/process"
 	"maelraft/internal/bench/figures"
 )
@@ -47,26 +46,21 @@ func TestWhichCrashesAPowerCutMakesInvalid(t *testing.T) {
 func TestWhichFaultsOfDisksAreMissed(t *testing.T) {
 	kept := map[string]string{"n0/log": "of O_DSYNC"}
 	for name, c := range map[string]struct {
-		disks         figures.Disks
-		service, says string
+		disks figures.Disks
+		says  string
 	}{
-		"nothing stored":    {},
-		"an empty wipe":     {disks: figures.Disks{Wiped: []string{"n0"}, Empty: []string{"n0"}}},
-		"a durable file":    {disks: figures.Disks{Kept: kept}},
-		"a doubtful file":   {figures.Disks{Kept: kept, MayHideLoss: "n0/log"}, "", "of O_DSYNC"},
-		"and a checked one": {disks: figures.Disks{MayHideLoss: "n0/log", Checked: true}},
-		"a file outside":    {figures.Disks{Outside: "/log"}, "", "/log, which is outside"},
-		"and timestamps":    {figures.Disks{Outside: "/log"}, "lin-tso", "outside"},
-		"and lin-kv":        {figures.Disks{Outside: "/log"}, "lin-kv", ""},
-		"and seq-kv":        {figures.Disks{Outside: "/log"}, "seq-kv", ""},
-		"and lww-kv":        {figures.Disks{Outside: "/log"}, "lww-kv", ""},
-		"an early cut":      {figures.Disks{Unreached: "n0/log"}, "", "had written n0/log"},
-		"no delayed write":  {figures.Disks{Undelayed: true}, "", "delayed nothing"},
-		"a delayed sync":    {disks: figures.Disks{Undelayed: true, DelayedSyncs: 1}},
+		"nothing stored":      {},
+		"an empty wipe":       {disks: figures.Disks{Wiped: []string{"n0"}, Empty: []string{"n0"}}},
+		"a file of the start": {disks: figures.Disks{Kept: kept}},
+		"a doubtful file":     {figures.Disks{Kept: kept, MayHideLoss: "n0/log"}, "of O_DSYNC"},
+		"and a checked one":   {figures.Disks{MayHideLoss: "n0/log", Checked: true}, "n0/log"},
+		"a file outside":      {figures.Disks{Outside: "/log"}, "/log, which is outside"},
+		"and one inside":      {figures.Disks{Outside: "/log", Checked: true}, "outside"},
+		"an early cut":        {figures.Disks{Unreached: "n0/log"}, "had written n0/log"},
+		"no delayed write":    {figures.Disks{Undelayed: true}, "delayed nothing"},
+		"a delayed sync":      {disks: figures.Disks{Undelayed: true, DelayedSyncs: 1}},
 	} {
-		e := &Evidence{Disks: c.disks, Facts: &figures.Facts{}}
-		e.Facts.Net.Services = map[string]network.Uses{c.service: {Requests: 1}}
-		found := missedDiskFault(e)
+		found := missedDiskFault(&Evidence{Disks: c.disks})
 		if (found == nil) != (c.says == "") {
 			t.Errorf("%s: got %+v", name, found)
 		}
@@ -84,7 +78,7 @@ func TestWhichFaultsOfDisksAreMissed(t *testing.T) {
 
 func TestCutsOfScenariosNeedNotKnowAFile(t *testing.T) {
 	for disks, isMissed := range map[*figures.Disks]bool{
-		{MayHideLoss: "n0/log"}: false, {Outside: "/log"}: true,
+		{MayHideLoss: "n0/log"}: false, {MayHideLoss: "n0/log", Outside: "/log"}: true,
 	} {
 		e := &Evidence{Disks: *disks, Facts: &figures.Facts{}}
 		e.Test.Faults.InScenarios = "power-cut"

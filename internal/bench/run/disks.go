@@ -59,12 +59,9 @@ func (b *bench) openDisks(cfg *process.Config) error {
 // closeDisks adds the effects of the faults to the evidence. The nodes must have exited.
 func (b *bench) closeDisks() {
 	b.evidence.Disks, b.evidence.DiskFailure = b.disks.effects, b.disks.failure
-	hasCutInVain := len(b.evidence.Disks.Cuts) > 0 && !b.evidence.Disks.Checked
 	for _, id := range slices.Sorted(maps.Keys(b.disks.byNode)) {
 		d := b.disks.byNode[id]
-		if file := d.StateFile(); hasCutInVain && file != "" {
-			b.evidence.Disks.Unreached = cmp.Or(b.evidence.Disks.Unreached, id+"/"+file)
-		}
+		noteUnreached(&b.evidence.Disks, id, d)
 		d.Close()
 		watched := d.Watched()
 		if b.spec.Faults.Has(faultplan.SlowDisk) { // the delays of a scenario are no fault
@@ -73,6 +70,19 @@ func (b *bench) closeDisks() {
 				(watched.WasSlow && watched.WritesThrough)
 		}
 		b.evidence.RefusedRing = b.evidence.RefusedRing || watched.RefusedRing
+	}
+}
+
+// noteUnreached notes the files that a node has written since its last power cut. One in
+// its directory matters only if no cut has checked any.
+func noteUnreached(effects *figures.Disks, id string, d *disk.Disk) {
+	if len(effects.Cuts) == 0 {
+		return
+	}
+	inside, outside := d.StateFiles()
+	effects.Outside = cmp.Or(effects.Outside, outside)
+	if inside != "" && !effects.Checked {
+		effects.Unreached = cmp.Or(effects.Unreached, id+"/"+inside)
 	}
 }
 

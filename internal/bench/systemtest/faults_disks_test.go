@@ -135,11 +135,11 @@ func TestFaultsOfDisksInRealTime(t *testing.T) {
 		"no sync, and all survives": {"is lazy", cut + " keep=everything", checker.Valid, []string{
 			"found unsynced data, which survived",
 		}},
-		"O_SYNC": {"writes through", cut, checker.Valid, []string{
-			"Not checked: the power cut left n0/journal unchanged", "O_SYNC",
+		"O_SYNC": {"writes through", cut, checker.Unknown, []string{
+			"n0/journal was left unchanged", "O_SYNC",
 		}},
 		"O_SYNC only at first": {"writes through only once", cut, checker.Unknown, []string{
-			"No power cut could check", "n0/journal was left unchanged", "never or always",
+			"No power cut could check", "n0/journal was left unchanged", "call fsync",
 		}},
 		"O_SYNC on a slow disk": {
 			"writes through", "1s end slow-disk n0 1s", checker.Unknown, []string{"delayed nothing"},
@@ -147,6 +147,9 @@ func TestFaultsOfDisksInRealTime(t *testing.T) {
 		"an unused directory": {"stores elsewhere", cut, checker.Unknown, []string{
 			"n0.journal, which is outside its directory", "--data-flag",
 		}},
+		"a cut before any write elsewhere": {
+			"stores elsewhere", "0s 0.1s power-cut all", checker.Unknown, []string{"is outside"},
+		},
 		"a cut before any write": {"is lazy", "0s 0.1s power-cut all", checker.Unknown, []string{
 			"no cut came after a node had written n0/journal",
 		}},

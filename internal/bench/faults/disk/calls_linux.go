@@ -51,10 +51,10 @@ var systemCalls = map[string]systemCall{
 	"fallocate": {record: fallocate},
 
 	"rename":    {record: rename},
-	"renameat":  {record: rename},
-	"renameat2": {record: rename},
+	"renameat":  {record: renameat},
+	"renameat2": {record: renameat},
 	"link":      {record: rename},
-	"linkat":    {record: rename},
+	"linkat":    {record: renameat},
 }
 
 // foreignCall stands for any call whose numbering the bench does not know.
@@ -135,8 +135,15 @@ func setSize(l *ledger, r *report, id fileID) {
 }
 
 func rename(l *ledger, r *report) error {
-	l.rename(r.thread)
-	return nil
+	path, err := r.thread.path(unix.AT_FDCWD, r.args[1])
+	l.rename(r.thread, path)
+	return err
+}
+
+func renameat(l *ledger, r *report) error {
+	path, err := r.thread.path(int32(r.args[2]), r.args[3])
+	l.rename(r.thread, path)
+	return err
 }
 
 func unknownEffect(why string) recorder {

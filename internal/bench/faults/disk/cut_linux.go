@@ -117,18 +117,15 @@ func (l *ledger) survey() (resets []reset, found Outcome, err error) {
 	remaining := int64(MaxBytes)
 	l.eachFile(func(name string, info fs.FileInfo) {
 		f := l.files[idOf(info)]
-		isUnchanged := l.isUntouched(info)
-		if err != nil || (f == nil && (isUnchanged || info.Size() == 0)) {
+		if err != nil || (f == nil && (l.isUntouched(info) || info.Size() == 0)) {
 			return
 		}
-		why := cmp.Or(l.doubtAboutAll, doubtAbout(f))
-		isKnown := why == "" || l.isDurable(f)
-		found.Checked = found.Checked || (isKnown && l.mayHoldState(name, info))
-		if why != "" {
-			hasNewData := !isUnchanged && info.Size() > 0 && !bookkeeping.MatchString(name)
-			found.Kept = append(found.Kept, Doubt{name, why, hasNewData && !isKnown})
+		mayHoldState := l.mayHoldState(name, info)
+		if why := cmp.Or(l.doubtAboutAll, doubtAbout(f)); why != "" {
+			found.Kept = append(found.Kept, Doubt{name, why, mayHoldState})
 			return
 		}
+		found.Checked = found.Checked || mayHoldState
 		var present image
 		if present, err = f.durable.updated(f.File, remaining); err != nil {
 			return

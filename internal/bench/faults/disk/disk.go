@@ -63,8 +63,8 @@ type Outcome struct {
 	FoundUnsynced bool
 	// HadFiles reports that the directory was not empty.
 	HadFiles bool
-	// Checked reports that the bench knew what was durable in a file that may hold the node's
-	// state. Locks, and files that the node wrote only at its start, do not count.
+	// Checked reports that a file that may hold the node's state was at risk. Locks, and files that
+	// the node wrote only at its start, do not count.
 	Checked bool
 	// Outside is the path of such a file outside the directory, or "".
 	Outside string
@@ -83,7 +83,7 @@ type Loss struct {
 type Doubt struct {
 	File string // relative to the directory
 	Why  string
-	// MayHideLoss reports that the node has written data to it which may not be durable.
+	// MayHideLoss reports that it may hold the node's state.
 	MayHideLoss bool
 }
 
@@ -122,13 +122,13 @@ func (d *Disk) NoteOutput() {
 	}
 }
 
-// StateFile returns a file in the directory that may hold the node's state, or "". It finds none
-// unless the power can be cut.
-func (d *Disk) StateFile() string {
+// StateFiles returns two files that may hold the node's state, in the directory and outside it.
+// Either may be "". It finds none unless the power can be cut.
+func (d *Disk) StateFiles() (inside, outside string) {
 	if d.ledger == nil {
-		return ""
+		return "", ""
 	}
-	return d.ledger.stateFile()
+	return d.ledger.stateFiles()
 }
 
 // Wipe empties the directory, and reports whether a file in it had data. The node must have exited.

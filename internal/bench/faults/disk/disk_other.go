@@ -31,4 +31,4 @@ func (*ledger) close() {}
 
 func (*ledger) noteOutput(time.Time) {}
 
-func (*ledger) stateFile() string { return "" }
+func (*ledger) stateFiles() (inside, outside string) { return "", "" }

@@ -43,75 +43,61 @@ func (l *ledger) wasServing(at time.Time) bool {
 	})
 }
 
-// bookkeeping matches the paths of locks and process IDs, which a node may refresh at any time, and
-// of the files that Python and Java write on their own.
-var bookkeeping = regexp.MustCompile(
-	`(?i)(^|[/._-])(lock|lck|pid)(file)?(\.\w+)?$|/__pycache__/|/hsperfdata_`)
+var (
+	// lockName matches the paths of locks and process IDs, which a node may refresh at any time.
+	lockName = regexp.MustCompile(`(?i)(^|[/._-])(lock|lck|pid)(file)?(\.\w+)?$`)
+	// cacheName matches the paths of the files that Python and Java write on their own.
+	cacheName = regexp.MustCompile(`/__pycache__/|/hsperfdata_`)
+)
+
+// maxLockSize is the size of a process ID that is padded to ten places, with its newline.
+const maxLockSize = 11
 
 // mayHoldState reports whether a file may have data that the node's replies depend on.
 func (l *ledger) mayHoldState(path string, info fs.FileInfo) bool {
-	return info.Size() > 0 && l.wasServing(info.ModTime()) && !bookkeeping.MatchString(path)
+	isLock := info.Size() <= maxLockSize && lockName.MatchString(path)
+	if isLock || cacheName.MatchString(path) {
+		return false
+	}
+	return info.Size() > 0 && l.wasServing(info.ModTime())
 }
 
-func (l *ledger) stateFile() (found string) {
+func (l *ledger) stateFiles() (inside, outside string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.eachFile(func(name string, info fs.FileInfo) {
-		if found == "" && l.mayHoldState(name, info) {
-			found = name
+		if inside == "" && l.mayHoldState(name, info) {
+			inside = name
 		}
 	})
-	return found
+	return inside, l.findOutside()
 }
 
-// isDurable reports whether a file that a cut leaves alone has no unsynced data: each descriptor
-// wrote through, or nothing has changed since the last sync. f is nil for a file that the ledger
-// lacks.
-func (l *ledger) isDurable(f *file) bool {
-	if f == nil || l.doubtAboutAll != "" || f.hasWriter() {
-		return false
-	}
-	if !f.isBuffered {
-		return true
-	}
-	present, err := f.durable.updated(f.File, MaxBytes)
-	if err != nil {
-		return false
-	}
-	return present.size == f.durable.size && difference(&present, &f.durable, 0).count == 0
-}
-
-// noteOutside remembers a path that the node opens for writing, if that is outside the directory.
+// noteOutside remembers a path that the node writes or creates, if that is outside the directory.
 func (l *ledger) noteOutside(o opening) {
-	if l.contains(o.path) || len(l.outside) >= MaxFiles {
+	if l.contains(o.path) || l.isCreation(o) || len(l.outside) >= MaxFiles {
 		return
 	}
 	info, err := os.Stat(o.path)
 	isFile := err == nil && info.Mode().IsRegular()
-	isNew := err != nil && o.flags&unix.O_CREAT != 0 &&
-		unix.Access(filepath.Dir(o.path), unix.W_OK) == nil
+	isNew := err != nil && o.flags&unix.O_CREAT != 0
 	if isFile || isNew {
-		l.outside[o.path] = time.Now()
+		l.outside[o.path] = true
 	}
 }
 
 // findOutside returns the first file outside the directory that may hold the node's state, or "".
 func (l *ledger) findOutside() string {
 	for _, path := range slices.Sorted(maps.Keys(l.outside)) {
-		if l.mayHoldStateOutside(path) {
+		info, err := os.Stat(path)
+		if err != nil || l.contains(path) || isOwnOutput(info) {
+			continue
+		}
+		if l.mayHoldState(path, info) {
 			return filepath.Clean(path)
 		}
 	}
 	return ""
-}
-
-func (l *ledger) mayHoldStateOutside(path string) bool {
-	info, err := os.Stat(path)
-	if err != nil { // the node may have renamed it
-		wasOutside := !l.contains(filepath.Dir(path))
-		return wasOutside && l.wasServing(l.outside[path]) && !bookkeeping.MatchString(path)
-	}
-	return !l.contains(path) && !isOwnOutput(info) && l.mayHoldState(path, info)
 }
 
 // isOwnOutput reports whether the bench prints to a file. For the bench, that is where a node's

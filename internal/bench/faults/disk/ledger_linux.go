@@ -8,7 +8,6 @@ import (
 	"strings"
 	"sync"
 	"syscall"
-	"time"
 )
 
 // ledger knows what is durable in each file that the node has opened for writing in its directory.
@@ -34,7 +33,7 @@ type ledger struct {
 	names      listing
 
 	serving []period
-	outside map[string]time.Time // when the node last opened each path outside the directory
+	outside map[string]bool // the paths outside the directory that the node has written or created
 }
 
 // fileID identifies a file for as long as it is open.
@@ -51,8 +50,6 @@ type file struct {
 	id      fileID
 	durable image
 	doubt   string // why more than that may be durable, or ""
-	// isBuffered reports that the node has opened it for writes that need a sync.
-	isBuffered bool
 	// copies counts the images that were taken of it, and durableCopy is the number of durable.
 	copies, durableCopy int
 	// truncations has the least size that the node has set after each number of copies, from
@@ -61,16 +58,8 @@ type file struct {
 	reserved    int64 // the last size that the node has set, or has preallocated
 }
 
-func (f *file) noteOpening(o opening) {
-	f.doubt = cmp.Or(f.doubt, o.doubt())
-	f.isBuffered = f.isBuffered || o.isBuffered()
-}
-
 // isSyncing reports whether the last sync of the file has not ended.
 func (f *file) isSyncing() bool { return f.copies > f.durableCopy }
-
-// needsImage reports whether a cut uses the durable image: to restore it, or to compare with it.
-func (f *file) needsImage() bool { return f.doubt == "" || f.isBuffered }
 
 // firstSweep is the number of files up to which deleted ones may stay in the ledger.
 const firstSweep = 16
@@ -85,7 +74,7 @@ func newLedger(dir string) *ledger {
 func (l *ledger) begin() {
 	l.forgetAll()
 	l.doubtAboutAll, l.err = "", nil
-	l.serving, l.outside = nil, map[string]time.Time{}
+	l.serving, l.outside = nil, map[string]bool{}
 	l.untouched = map[fileID]version{}
 	l.eachFile(func(_ string, info fs.FileInfo) { l.untouched[idOf(info)] = versionOf(info) })
 }

@@ -29,9 +29,10 @@ type entry struct {
 	known  *file // nil if the ledger lacks it
 }
 
-// rename notes that a thread is about to give a file another name.
-func (l *ledger) rename(t thread) {
+// rename notes that a thread is about to give a file another path.
+func (l *ledger) rename(t thread, path string) {
 	l.update(t, func() error {
+		l.noteOutside(opening{path, unix.O_CREAT})
 		if l.names != nil {
 			return nil
 		}

@@ -1,6 +1,7 @@
 package disk
 
 import (
+	"cmp"
 	"errors"
 	"io/fs"
 	"os"
@@ -25,11 +26,6 @@ func (o opening) doubt() string {
 		return ""
 	}
 	return "the node has opened it with O_SYNC or O_DSYNC"
-}
-
-// isBuffered reports whether a write through the new descriptor may need a sync.
-func (o opening) isBuffered() bool {
-	return o.flags&unix.O_ACCMODE != unix.O_RDONLY && o.flags&unix.O_DSYNC == 0
 }
 
 // truncates reports whether the call empties an existing file.
@@ -97,7 +93,7 @@ func (l *ledger) add(o opening) (f *file, isNew bool, err error) {
 	}
 	f = l.files[idOf(info)]
 	if f != nil {
-		f.noteOpening(o)
+		f.doubt = cmp.Or(f.doubt, o.doubt())
 		return f, false, nil
 	}
 	if !l.contains(o.path) {
@@ -113,8 +109,7 @@ func (l *ledger) add(o opening) (f *file, isNew bool, err error) {
 	if handle == nil {
 		return nil, false, err
 	}
-	f = &file{File: handle, id: idOf(info), truncations: map[int]int64{}}
-	f.noteOpening(o)
+	f = &file{File: handle, id: idOf(info), doubt: o.doubt(), truncations: map[int]int64{}}
 	l.files[f.id] = f
 	return f, true, nil
 }

@@ -113,7 +113,7 @@ func (l *ledger) withInodes(inodes []uint64) []fileID {
 func (l *ledger) copy(f *file) (copied, error) {
 	f.copies++
 	c := copied{image: f.durable, of: f, number: f.copies}
-	if !f.needsImage() {
+	if f.doubt != "" {
 		return c, nil
 	}
 	try := func() (err error) {
