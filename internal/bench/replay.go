@@ -30,7 +30,7 @@ type ReplayCommand struct {
 	Debug     string        `help:"Debug one node, without any timeout, and show its stderr. With a name such as n2, wait after each start of the node, so that you can attach to its process. With 'n2=COMMAND', put COMMAND before the node's command line." placeholder:"NODE"`
 	RaftNames string        `help:"What the nodes' own names for Raft's types and fields mean, for example ballot=request_vote,epoch=term. The bench prints a draft if it cannot read a message (docs/course/scenarios.md)." placeholder:"MAP"`
 	Output    virtualOutput `embed:""`
-	NodeArgs  []string      `help:"Arguments for the nodes, after --." arg:"" optional:"" name:"node-args"`
+	NodeArgs  []string      `help:"Arguments for the nodes, after --. Nodes run in another directory, so use absolute paths." arg:"" optional:"" name:"node-args"`
 }
 
 // Help returns the details in the help of replay. kong calls it.
@@ -118,7 +118,7 @@ func withDebugger(
 	}
 	if words := strings.Fields(wrapper); len(words) > 0 {
 		program.Commands = map[string][]string{
-			debugged: slices.Concat(words, []string{program.Bin}, program.Args),
+			debugged: slices.Concat(words, []string{virtual.Locate(program.Bin)}, program.Args),
 		}
 		return program, nil
 	}

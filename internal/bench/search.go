@@ -28,7 +28,7 @@ type SearchCommand struct {
 	RaftNames  string        `help:"What the nodes' own names for Raft's types and fields mean, for example ballot=request_vote,epoch=term. The bench prints a draft if it cannot read a message (docs/course/scenarios.md)." placeholder:"MAP"`
 	ClockDrift string        `help:"Make some nodes' clocks run this much faster than the others, for example 30%, to test a lease. At 100% they run twice as fast. The schedule stores the speeds. Default: no drift." placeholder:"PERCENT"`
 	Output     virtualOutput `embed:""`
-	NodeArgs   []string      `help:"Arguments for the nodes, after --." arg:"" optional:"" name:"node-args"`
+	NodeArgs   []string      `help:"Arguments for the nodes, after --. Nodes run in another directory, so use absolute paths." arg:"" optional:"" name:"node-args"`
 }
 
 // Help returns the details in the help of search. kong calls it.

@@ -98,7 +98,7 @@ func TestEnvIsJudgedOnlyForAPlainName(t *testing.T) {
 func TestWorkingDirectoryIsNamed(t *testing.T) {
 	dir := t.TempDir()
 	bin := writeProgram(t, "node", "#!bin/sh\n", 0o700)
-	wantText(t, CheckBinIn(dir, bin), "bin/sh, which is missing: no such file or directory. A relative")
+	wantText(t, CheckBinIn(dir, bin), "starts at the node's working directory: give the full path")
 	if err := CheckBinIn("/", bin); err != nil {
 		t.Error(err)
 	}

@@ -14,7 +14,8 @@ func TestSharedMemoryCountsOnce(t *testing.T) {
 	p, _ := startScript(t, `printf -v cache %8388608s; for _ in {1..12}; do read x <&0 & done
 		echo $$; wait`)
 	p.table = &table{read: readOwn}
-	if each, once := p.Memory(1<<40), p.Memory(limit); each <= limit || once > limit || once < cache {
+	each, once := p.Memory(1<<40), p.Memory(limit)
+	if each <= limit || once > limit || once < cache {
 		t.Errorf("the resident sizes add up to %d bytes, and the shares to %d", each, once)
 	}
 }

@@ -3,6 +3,7 @@ package series
 import (
 	"bytes"
 	"errors"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -15,10 +16,10 @@ import (
 )
 
 // The Rafts in Python.
-const (
-	raftDir       = "../../../docs/course/solutions/"
-	raftFile      = raftDir + "raft.py"
-	snapshotsFile = raftDir + "snapshots.py"
+var (
+	raftDir, _    = filepath.Abs("../../../docs/course/solutions")
+	raftFile      = raftDir + "/raft.py"
+	snapshotsFile = raftDir + "/snapshots.py"
 )
 
 // takeSnapshotStage grades a program in Python, in at most a number of clusters. It has no way to
@@ -149,7 +150,7 @@ func TestCourseOnlyMentionsTheSixthStageAfterAPass(t *testing.T) {
 }
 
 func TestSnapshotStageAdvisesOnARetry(t *testing.T) {
-	g, out := takeSnapshotStage(t, 1, raftDir+"retries.py", "--bug", "result-not-kept")
+	g, out := takeSnapshotStage(t, 1, raftDir+"/retries.py", "--bug", "result-not-kept")
 	advice := regexp.MustCompile(`^A node repeated a request .* See point 10 of '[^']+'\.$`)
 	if g.Passed || len(g.Hints) != 1 || !advice.MatchString(g.Hints[0]) {
 		t.Errorf("hints %q:\n%s", g.Hints, out)

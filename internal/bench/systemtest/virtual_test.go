@@ -25,7 +25,7 @@ const secondVote = `{"version":1,"seed":1,"nodes":3,"disks":true,
 {"id":5,"do":"deliver","node":"n0","src":"n2","type":"request_vote","cause":4},
 {"id":6,"do":"deliver","node":"n1","src":"n2","type":"append_entries","cause":5}]}`
 
-const raftFile = "../../../docs/course/solutions/raft.py"
+var raftFile, _ = filepath.Abs("../../../docs/course/solutions/raft.py")
 
 // benchCommand returns a command line of the bench, which this test program runs. Unlike maelraft it
 // has no node of its own, so Go reuses the results of these tests after a change to Raft.

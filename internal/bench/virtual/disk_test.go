@@ -27,3 +27,14 @@ func TestDataDirectoryThatBecameALinkIsNotEmptied(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestEachNodeOfAClusterHasAnEmptyWorkingDirectory(t *testing.T) {
+	args := []string{"-c", `mkdir mine && exec "$0" "$@"`, Locate(os.Args[0]), fakeFlag, ""}
+	t.Chdir("/")
+	d := newDriver(t, Config{Bin: "bin/sh", Args: args, RealRestarts: true})
+	for range 2 {
+		if _, err := d.Start(1, 2); err != nil {
+			t.Fatal(err)
+		}
+	}
+}

@@ -62,7 +62,7 @@ type Config struct {
 type Driver struct {
 	ctx       context.Context
 	config    Config
-	dir       *os.Root // has the nodes' data directories
+	dir       *os.Root // has the nodes' working and data directories
 	processes map[string]*process
 	stderr    map[string]io.Writer
 	current   *Cluster
@@ -70,7 +70,8 @@ type Driver struct {
 
 // New returns a Driver, which the caller must close. Canceling ctx kills its processes.
 func New(ctx context.Context, config Config) (*Driver, error) {
-	path, err := os.MkdirTemp("", "maelraft-virtual-")
+	temp, _ := filepath.Abs(os.TempDir()) // nodes run elsewhere; "" selects the same directory
+	path, err := os.MkdirTemp(temp, "maelraft-virtual-")
 	if err != nil {
 		return nil, err
 	}
@@ -206,13 +207,17 @@ func (d *Driver) Try(schedule Schedule, isWanted func(Finding) bool) (*Cluster, 
 
 func (d *Driver) hasDisks() bool { return d.config.DataFlag != "" }
 
+// workPrefix and a node's name make the name of its working directory.
+const workPrefix = "work-"
+
+// emptyDisk empties the working directory and the data directory of a node.
 func (d *Driver) emptyDisk(node string) error {
-	if !d.hasDisks() {
-		return nil
+	err := safefile.Empty(d.dir, workPrefix+node)
+	if err == nil && d.hasDisks() {
+		err = safefile.Empty(d.dir, node)
 	}
-	err := safefile.Empty(d.dir, node)
 	if errors.Is(err, safefile.ErrReplaced) {
-		return nodeError(ReplacedDisk, node, "has replaced its data directory with a link or a "+
+		return nodeError(ReplacedDisk, node, "has replaced its directory with a link or a "+
 			"file. The bench must empty the directory between clusters, and deletes nothing "+
 			"behind a link: keep the data in the directory itself.")
 	}
@@ -234,7 +239,8 @@ func (d *Driver) launch(node string) error {
 	if _, known := d.stderr[node]; !known && d.config.Stderr != nil {
 		d.stderr[node] = d.config.Stderr(node)
 	}
-	p, err := startProcess(d.ctx, node, command, d.config.Timeout, d.stderr[node])
+	dir := filepath.Join(d.dir.Name(), workPrefix+node)
+	p, err := startProcess(d.ctx, node, dir, command, d.config.Timeout, d.stderr[node])
 	if err != nil {
 		return fmt.Errorf("cannot start node %s: %w", node, err)
 	}

@@ -106,7 +106,7 @@ func TestExcerptsShowLateDifference(t *testing.T) {
 
 func TestHangShowsTheEvidence(t *testing.T) {
 	t.Parallel()
-	p, err := startProcess(t.Context(), "n0", []string{"sleep", "600"}, NoTimeout, nil)
+	p, err := startProcess(t.Context(), "n0", "", []string{"sleep", "600"}, NoTimeout, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"io"
 	"os"
+	"path/filepath"
 	"time"
 
 	"maelraft/internal/base/diagnose"
@@ -41,7 +42,7 @@ type process struct {
 }
 
 func startProcess(
-	ctx context.Context, node string, command []string, timeout time.Duration, log io.Writer,
+	ctx context.Context, node, dir string, command []string, timeout time.Duration, log io.Writer,
 ) (*process, error) {
 	if ctx.Err() != nil {
 		return nil, context.Cause(ctx)
@@ -50,7 +51,7 @@ func startProcess(
 	if os.Getenv("PYTHONHASHSEED") == "" {
 		env = []string{"PYTHONHASHSEED=0"} // fixes the order of Python's sets
 	}
-	started, err := proc.Start("", command[0], command[1:], env)
+	started, err := proc.Start(dir, Locate(command[0]), command[1:], env)
 	if err != nil {
 		return nil, err
 	}
@@ -61,6 +62,15 @@ func startProcess(
 	}
 	go p.drain(log)
 	return p, nil
+}
+
+// Locate returns a name for a program that is also valid in a node's working directory.
+func Locate(bin string) string {
+	full, err := filepath.Abs(bin)
+	if err != nil || filepath.Base(bin) == bin { // a plain name is looked up in PATH
+		return bin
+	}
+	return full
 }
 
 // drain reads stderr, so that a node that logs never blocks. It has no effect on a run.

@@ -67,7 +67,7 @@ func TestStallsAtSnapshotsAreExplained(t *testing.T) {
 func TestSolutionKeepsItsDiskSmall(t *testing.T) {
 	short.Skip(t, "a Python node syncs 100 writes")
 	dir := t.TempDir()
-	program := []string{"-S", "-B", plantsDir + "/snapshots.py", "--data-dir", dir}
+	program := []string{"-S", "-B", python.Edit(t, plantsDir+"/snapshots.py"), "--data-dir", dir}
 	c, err := newDriver(t, Config{Bin: python.Require(t), Args: program}).Start(1, 1)
 	if err != nil {
 		t.Fatal(err)

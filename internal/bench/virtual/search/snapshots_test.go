@@ -12,7 +12,7 @@ func withSnapshots(t *testing.T, args ...string) virtual.Config {
 	return virtual.Config{
 		Bin: python.Require(t), DataFlag: virtual.DefaultDataFlag,
 		Args: append([]string{
-			"-S", "-B", "../../../../docs/course/solutions/snapshots.py",
+			"-S", "-B", python.Edit(t, "../../../../docs/course/solutions/snapshots.py"),
 		}, args...),
 	}
 }
