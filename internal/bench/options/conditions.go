@@ -111,7 +111,7 @@ func (o Request) dataRemedy() string {
 	if o.Added.AsMaelstrom {
 		return "unless its arguments give it a directory"
 	}
-	return "unless its arguments or --data-flag give it a directory"
+	return "except for its files; --data-flag gives it a data directory"
 }
 
 // rulesCondition says which rules decide the verdict, and whether these are the default.
