@@ -81,18 +81,26 @@ func (d *Disk) reportedCalls() map[string]systemCall {
 
 func syncFile(l *ledger, r *report) error {
 	id, err := r.thread.file(r.args[0])
-	r.copies = l.beginSync(r.thread, func() []fileID { return []fileID{id} })
+	r.copies = l.beginSync(r.thread, func() []extent { return []extent{allOf(id)} })
 	return err
 }
 
 func syncAll(l *ledger, r *report) error {
-	r.copies = l.beginSync(r.thread, func() []fileID { return l.withInodes(nil) })
+	r.copies = l.beginSync(r.thread, l.allFiles)
 	return nil
 }
 
+// syncMapping follows mm/msync.c. A gap in the range fails the call, but does not stop it.
 func syncMapping(l *ledger, r *report) error {
-	inodes, err := r.thread.mappedInodes(r.args[0], r.args[1])
-	r.copies = l.beginSync(r.thread, func() []fileID { return l.withInodes(inodes) })
+	start, length, flags := uintptr(r.args[0]), uintptr(r.args[1]), int32(r.args[2])
+	pageMask := uintptr(os.Getpagesize() - 1)
+	if start&pageMask != 0 || flags&^unix.MS_INVALIDATE != unix.MS_SYNC {
+		r.syncsNothing = true // it fails with EINVAL
+		return nil
+	}
+	ranges, err := r.thread.sharedRanges(start, start+(length+pageMask)&^pageMask)
+	r.syncsNothing = len(ranges) == 0
+	r.copies = l.beginSync(r.thread, func() []extent { return l.extentsOf(ranges) })
 	return err
 }
 

@@ -171,6 +171,57 @@ func TestUnusualCalls(t *testing.T) {
 	}
 }
 
+// The file has four pages, which start with x when it is synced, and later with a to d. The memory
+// has a mapping of the page d, one of b and c, one of another file, and an anonymous one.
+func TestMsyncCoversOnlyItsPages(t *testing.T) {
+	const shared, sync = unix.MAP_SHARED, unix.MS_SYNC
+	page := os.Getpagesize()
+	for name, c := range map[string]struct {
+		access, sharing, from, to, flags int
+		before, want                     string
+	}{
+		"a byte":            {os.O_RDWR, shared, 0, 1, sync, "", "xxxd"},
+		"within a mapping":  {os.O_RDWR, shared, 2 * page, 3 * page, sync, "", "xxcx"},
+		"two mappings":      {os.O_RDWR, shared, 0, page + 1, sync, "", "xbxd"},
+		"another file":      {os.O_RDWR, shared, 3 * page, 4 * page, sync, "", "xxxx"},
+		"no file":           {os.O_RDWR, shared, 4 * page, 5 * page, sync, "", "xxxx"},
+		"a private mapping": {os.O_RDWR, unix.MAP_PRIVATE, 0, page, sync, "", "xxxx"},
+		"a read-only file":  {os.O_RDONLY, shared, 0, page, sync, "", "xxxx"},
+		"an odd address":    {os.O_RDWR, shared, 1, page, sync, "", "xxxx"},
+		"both modes":        {os.O_RDWR, shared, 0, page, sync | unix.MS_ASYNC, "", "xxxx"},
+		"after truncation":  {os.O_RDWR, shared, 0, page, sync, ": >log; ", "d"},
+	} {
+		d := newDisk(t)
+		fill := fmt.Sprintf("printf %%-%ds ", page)
+		runScript(t, d, fill+"x x x x >log; sync log; "+c.before+fill+"a b c d 1<>log")
+		asNode(t, d, func() error {
+			log, err := os.OpenFile(filepath.Join(d.dir, "log"), c.access, 0)
+			other, otherErr := os.Create(filepath.Join(t.TempDir(), "other"))
+			memory, mapErr := unix.Mmap(-1, 0, 5*page, unix.PROT_READ, shared|unix.MAP_ANON)
+			if err := errors.Join(err, otherErr, mapErr); err != nil {
+				return err
+			}
+			place := func(f *os.File, at, first, count int) error {
+				_, err := unix.MmapPtr(int(f.Fd()), int64(first*page),
+					unsafe.Pointer(&memory[at*page]), uintptr(count*page),
+					unix.PROT_READ, c.sharing|unix.MAP_FIXED)
+				return err
+			}
+			err = errors.Join(place(log, 0, 3, 1), place(log, 1, 1, 2), place(other, 3, 0, 1))
+			_ = unix.Msync(memory[c.from:c.to], c.flags) // some must fail
+			return errors.Join(err, unix.Munmap(memory), log.Close(), other.Close())
+		})
+		mustCut(t, d)
+		data, err := os.ReadFile(filepath.Join(d.dir, "log"))
+		if got := strings.NewReplacer(" ", "", "\x00", "").Replace(string(data)); got != c.want {
+			t.Errorf("%s: the pages have %q, %v; want %q", name, got, err, c.want)
+		}
+		if isSync := c.want != "xxxx" || name == "another file"; isSync != (d.syncs > 0) {
+			t.Errorf("%s: the disk has counted %d syncs", name, d.syncs)
+		}
+	}
+}
+
 // The bench finds a new file by its name, which other threads may be changing.
 func TestNewFilesOfSeveralThreads(t *testing.T) {
 	t.Parallel()

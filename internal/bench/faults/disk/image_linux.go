@@ -6,7 +6,9 @@ import (
 	"fmt"
 	"io"
 	"iter"
+	"maps"
 	"os"
+	"slices"
 	"sync"
 
 	"golang.org/x/sys/unix"
@@ -27,7 +29,7 @@ var (
 // image is a copy of a file, and never changes. Its zero value is that of an empty file.
 type image struct {
 	size   int64
-	blocks map[int64][]byte // by offset, without those of zeros; only the last may be short
+	blocks map[int64][]byte // by offset; what is missing is zeros
 	bytes  int64            // of the file that are not in holes
 }
 
@@ -107,6 +109,28 @@ func (m image) prefix(size int64) image {
 	}
 	return short
 }
+
+// patched returns a later image, but with the contents of this one outside a range of offsets.
+func (m image) patched(later image, from, to int64) image {
+	blocks := map[int64][]byte{}
+	maps.Copy(blocks, later.blocks)
+	maps.Copy(blocks, m.blocks)
+	for at := range blocks {
+		block, newer := m.blocks[at], later.blocks[at]
+		first, end := max(from-at, 0), min(to-at, blockSize)
+		if first < end && !bytes.Equal(block, newer) {
+			block = padded(block)
+			copy(block[first:end], padded(newer)[first:])
+			block = bytes.TrimRight(block, "\x00")
+		}
+		blocks[at] = block
+	}
+	later.blocks = blocks
+	return later
+}
+
+// padded returns a copy of a block that has the full size.
+func padded(block []byte) []byte { return slices.Concat(block, zeros[len(block):]) }
 
 // dataEnd returns the offset after the last byte that is not zero.
 func (m image) dataEnd() (end int64) {

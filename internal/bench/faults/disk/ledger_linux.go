@@ -52,6 +52,7 @@ type file struct {
 	doubt   string // why more than that may be durable, or ""
 	// copies counts the images that were taken of it, and durableCopy is the number of durable.
 	copies, durableCopy int
+	lastCopy            image
 	// truncations has the least size that the node has set after each number of copies, from
 	// durableCopy on.
 	truncations map[int]int64

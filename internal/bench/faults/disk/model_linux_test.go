@@ -84,7 +84,7 @@ func (m *model) WriteMapped(t *rapid.T) {
 	}
 	flags := rapid.SampledFrom([]int{unix.MS_ASYNC, unix.MS_SYNC}).Draw(t, "flags")
 	f := m.using(t, name, unix.O_RDWR, func(fd int) error {
-		memory, err := unix.Mmap(fd, 0, 1, unix.PROT_WRITE, unix.MAP_SHARED)
+		memory, err := unix.Mmap(fd, 0, len(m.names[name].present), unix.PROT_WRITE, unix.MAP_SHARED)
 		if err != nil {
 			return err
 		}

@@ -44,7 +44,7 @@ func (l *ledger) open(t thread, o opening) {
 			return err
 		}
 		if isNew {
-			earlier, err := l.copy(f)
+			earlier, err := l.copy(f, allOf(f.id))
 			if err != nil {
 				return err
 			}

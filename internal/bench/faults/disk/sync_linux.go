@@ -3,7 +3,8 @@ package disk
 import (
 	"errors"
 	"maps"
-	"slices"
+	"math"
+	"os"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -11,6 +12,14 @@ import (
 
 // This file follows a sync. It covers the contents that its files have when it begins. Those become
 // durable when it ends, which a slow disk delays, and a power cut prevents.
+
+// extent is the part of a file that a sync covers.
+type extent struct {
+	id       fileID
+	from, to int64
+}
+
+func allOf(id fileID) extent { return extent{id, 0, math.MaxInt64} }
 
 // copied has the contents of a file at the beginning of a sync.
 type copied struct {
@@ -23,6 +32,9 @@ type copied struct {
 // killed meanwhile.
 func (w *watcher) sync(call systemCall, r *report) bool {
 	w.record(call, r)
+	if r.syncsNothing {
+		return true
+	}
 	if delay, _ := w.disk.presentDelay(); delay > 0 {
 		w.disk.note(func(seen *Watched) { seen.Delayed++ })
 	}
@@ -68,16 +80,16 @@ func (d *Disk) presentDelay() (time.Duration, <-chan struct{}) {
 }
 
 // beginSync copies the files that a thread is about to sync.
-func (l *ledger) beginSync(t thread, files func() []fileID) (copies []copied) {
+func (l *ledger) beginSync(t thread, covered func() []extent) (copies []copied) {
 	l.update(t, func() error {
-		for _, id := range files() {
-			f := l.files[id]
+		for _, part := range covered() {
+			f := l.files[part.id]
 			if f == nil {
 				continue
 			}
 			// The real disk can write while the bench copies.
 			_ = unix.SyncFileRange(int(f.Fd()), 0, 0, unix.SYNC_FILE_RANGE_WRITE)
-			c, err := l.copy(f)
+			c, err := l.copy(f, part)
 			if err != nil {
 				return err
 			}
@@ -98,19 +110,46 @@ func (l *ledger) endSync(copies []copied) {
 	l.dropNames()
 }
 
-// withInodes returns the files with some inodes. A layered file system may show other numbers for a
-// mapping than for its file, so it returns all files if none has one.
-func (l *ledger) withInodes(inodes []uint64) []fileID {
-	all := slices.Collect(maps.Keys(l.files))
-	isOther := func(id fileID) bool { return !slices.Contains(inodes, id.inode) }
-	if some := slices.DeleteFunc(slices.Clone(all), isOther); len(some) > 0 {
-		return some
+func (l *ledger) allFiles() (all []extent) {
+	for id := range l.files {
+		all = append(all, allOf(id))
 	}
 	return all
 }
 
-// copy returns the present contents of a file.
-func (l *ledger) copy(f *file) (copied, error) {
+// extentsOf identifies the files of some mappings. A layered file system may show other numbers for
+// a mapping than for its file, so the path decides if the ledger lacks those numbers.
+func (l *ledger) extentsOf(ranges []mappedRange) (all []extent) {
+	for _, r := range ranges {
+		if l.files[r.id] == nil {
+			if info, err := os.Stat(r.path); err == nil {
+				r.id = idOf(info)
+			}
+		}
+		all = append(all, r.extent)
+	}
+	return all
+}
+
+// copy returns what a file durably contains after a sync of a part. The rest is as in its previous
+// copy, so the syncs of several parts may end in any order.
+func (l *ledger) copy(f *file, part extent) (copied, error) {
+	earlier := f.lastCopy
+	if size, isTruncated := f.truncations[f.copies]; isTruncated {
+		earlier = earlier.prefix(size)
+	}
+	c, err := l.copyAll(f)
+	if err == nil && part != allOf(f.id) {
+		size := min(c.size, max(earlier.size, f.reserved, part.to))
+		c.image = earlier.prefix(size).patched(c.image, part.from, part.to)
+		c.size = size
+	}
+	f.lastCopy = c.image
+	return c, err
+}
+
+// copyAll returns the present contents of a file.
+func (l *ledger) copyAll(f *file) (copied, error) {
 	f.copies++
 	c := copied{image: f.durable, of: f, number: f.copies}
 	if f.doubt != "" {

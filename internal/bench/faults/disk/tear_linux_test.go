@@ -144,7 +144,7 @@ func TestProspectsOfSyncs(t *testing.T) {
 	} {
 		d := newDisk(t)
 		asNode(t, d, func() error { return writes(filepath.Join(d.dir, "log"), steps) })
-		copies := d.ledger.beginSync(0, func() []fileID { return d.ledger.withInodes(nil) })
+		copies := d.ledger.beginSync(0, d.ledger.allFiles)
 		if got := d.ledger.prospectOf(copies); got != want {
 			t.Errorf("%s: got %d, want %d", steps, got, want)
 		}

@@ -2,6 +2,7 @@ package disk
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -85,18 +86,33 @@ func (t thread) hasExited() bool {
 	return errors.Is(err, fs.ErrNotExist)
 }
 
-// mappedInodes returns the inodes of the files that a range of memory maps.
-func (t thread) mappedInodes(address, length uint64) (inodes []uint64, err error) {
+// mappedRange is a part of a file that a thread has mapped.
+type mappedRange struct {
+	extent
+	path string
+}
+
+// sharedRanges returns the parts of files to which a range of memory can write back.
+func (t thread) sharedRanges(start, end uintptr) (ranges []mappedRange, err error) {
 	process, err := procfs.NewProc(int(t))
 	if err != nil {
 		return nil, err
 	}
 	mappings, err := process.ProcMaps()
 	for _, m := range mappings {
-		overlaps := uint64(m.StartAddr) < address+length && address < uint64(m.EndAddr)
-		if overlaps && m.Inode != 0 {
-			inodes = append(inodes, m.Inode)
+		from, to := max(start, m.StartAddr), min(end, m.EndAddr)
+		isAnonymous := strings.HasPrefix(m.Pathname, "/dev/zero")
+		if from >= to || !m.Perms.Shared || isAnonymous {
+			continue
 		}
+		link := t.proc(fmt.Sprintf("map_files/%x-%x", m.StartAddr, m.EndAddr))
+		if info, err := os.Lstat(link); err == nil && info.Mode()&ownerWrites == 0 {
+			continue // its descriptor was read-only, so the kernel does not treat it as shared
+		}
+		path, _ := os.Readlink(link)
+		offset := m.Offset + int64(from-m.StartAddr)
+		part := extent{fileID{m.Dev, m.Inode}, offset, offset + int64(to-from)}
+		ranges = append(ranges, mappedRange{part, cmp.Or(path, m.Pathname)})
 	}
-	return inodes, err
+	return ranges, err
 }

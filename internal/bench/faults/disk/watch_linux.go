@@ -128,6 +128,8 @@ var poll = unix.Poll
 type report struct {
 	notification
 	copies []copied // of the files that the call syncs
+	// syncsNothing reports a call of msync that does not reach the disk.
+	syncsNothing bool
 }
 
 // answer lets a call proceed after its effects on the disk.
