@@ -32,16 +32,18 @@ func (e *Evidence) excusesFailures() bool {
 	return e.stored.MayLackItsEnd // the success may be in the missing part
 }
 
-// unexplainedFailures returns the requests of the load whose type never succeeded. If the cluster
-// has served only after the load, the faults may have left it no time for its first election. The
-// refusals that this can explain are left out.
+// unexplainedFailures returns the requests of the load whose type never succeeded. A cluster may
+// refuse all requests while it starts, so the refusals that this can explain are left out.
 func (e *Evidence) unexplainedFailures() []*history.Op {
 	failed := neverSucceeded(e.load().Ops)
-	if !hasStartedLate(e.History) {
+	isService := func(o *history.Op) bool { return o.Served() && o.Phase != history.Setup }
+	first := slices.IndexFunc(e.History.Ops, isService)
+	if first < 0 {
 		return failed
 	}
 	return slices.DeleteFunc(failed, func(o *history.Op) bool {
-		return o.Code == history.Unavailable && !e.load().HadTime(o, load.FirstElection)
+		isStarting := o.Invoked.Index < e.History.Ops[first].Invoked.Index
+		return isStarting && o.Code == history.Unavailable && !e.load().HadTime(o, load.FirstElection)
 	})
 }
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/cluster/process"
@@ -72,6 +73,7 @@ func TestMaelstromExplainsOnlyOnATerminal(t *testing.T) {
 		_, _ = bufio.NewReader(in).ReadString('\n')
 		fmt.Fprintln(out, `{"src":"c0","dest":"n0","body":{"type":"init_ok","in_reply_to":1}}`)
 		_, _ = bufio.NewReader(in).ReadString('\n')
+		time.Sleep(time.Millisecond) // in virtual time; the bench judges a line after it routes it
 		return 3
 	})
 	for _, c := range []struct {
