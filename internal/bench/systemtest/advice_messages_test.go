@@ -136,7 +136,7 @@ func TestEvidenceHasTheReadThatLacksAnUpdate(t *testing.T) {
 		{
 			name: "transaction",
 			options: oneClient.With(Flags{
-				Workload: "txn-rw-register", ConsistencyModels: "read-uncommitted",
+				Workload: "txn-rw-register", ConsistencyModels: "read-uncommitted", MaxTxnLength: 10,
 			}),
 			node:       statelessTxns(true),
 			mendedNode: keptInLinKV,

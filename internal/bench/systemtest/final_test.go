@@ -5,6 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/tidwall/gjson"
+
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/faults"
 )
@@ -108,5 +110,24 @@ func TestQuirksRetryAMalformedFinalReadOnce(t *testing.T) {
 	mistake{node: node, options: Flags{NodeCount: 1, MaelstromQuirks: true}}.run(t, "broadcast")
 	if reads != 2 {
 		t.Errorf("the node got %d final reads", reads)
+	}
+}
+
+func TestFinalReadsObeyTheLimits(t *testing.T) {
+	t.Parallel()
+	for _, o := range []Flags{
+		{Workload: "txn-list-append", MaxTxnLength: 2},
+		{Workload: "txn-rw-register", KeyCount: 2, MaxWritesPerKey: 1},
+	} {
+		r, _ := mistake{node: new(lossyDisk).serving(o.Workload), options: o}.run(t, o.Workload)
+		longest := 0
+		for line := range strings.Lines(readFile(t, r.Store, "history.jsonl")) {
+			if e := gjson.Parse(line); e.Get("phase").Str == "final" {
+				longest = max(longest, int(e.Get("value.#").Int()))
+			}
+		}
+		if longest != 2 {
+			t.Errorf("%s: a final read has %d keys", o.Workload, longest)
+		}
 	}
 }

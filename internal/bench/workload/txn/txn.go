@@ -65,9 +65,10 @@ func (w *Workload) Next(draws *rand.Rand) workload.Operation {
 
 // Final reads all keys. Otherwise the last writes would never be observed.
 func (w *Workload) Final() (all []workload.Operation) {
-	for first := 0; first < w.keys.Used(); first += finalLength {
+	length := min(finalLength, w.MaxLength, w.Keys)
+	for first := 0; first < w.keys.Used(); first += length {
 		t := w.empty()
-		for key := first; key < min(first+finalLength, w.keys.Used()); key++ {
+		for key := first; key < min(first+length, w.keys.Used()); key++ {
 			t.MicroOps = append(t.MicroOps, isolation.MicroOp{F: isolation.Read, Key: key})
 		}
 		all = append(all, t)
