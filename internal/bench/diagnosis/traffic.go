@@ -203,6 +203,9 @@ func readTraffic(journal io.Reader, h *history.History) *traffic {
 		t.all = append(t.all, m)
 	})
 	t.complete = err == nil && !summary.EndsEarly() && !summary.HasGaps() && !hasPackets
+	if slices.ContainsFunc(h.FinalWrites, succeeded) { // its messages explain no anomaly
+		t.all = where(t.all, func(m *message) bool { return m.Sent < h.FinalWrites[0].Invoked.Time })
+	}
 	slices.SortStableFunc(t.all, inOrderOfSending)
 	for _, m := range t.all {
 		t.from[m.Src], t.to[m.Dest] = append(t.from[m.Src], m), append(t.to[m.Dest], m)
@@ -213,7 +216,7 @@ func readTraffic(journal io.Reader, h *history.History) *traffic {
 			m.request, request.reply = request, cmp.Or(request.reply, m)
 		}
 	}
-	for _, op := range h.Ops {
+	for _, op := range slices.Concat(h.Ops, h.FinalWrites) {
 		if m := t.firstRequest(op); m != nil {
 			m.op = op
 		}

@@ -31,6 +31,8 @@ const (
 	Setup Phase = "setup" // before the load
 	Load  Phase = "load"  // while faults are injected
 	Final Phase = "final" // after all faults have healed
+	// FinalWrite follows all final reads; see History.FinalWrites.
+	FinalWrite Phase = "final-write"
 )
 
 // Operation holds the arguments of an operation and, after completion, its result. Each workload
@@ -200,6 +202,9 @@ type History struct {
 	Header
 	Ops   []*Op
 	Notes []Note
+	// FinalWrites are the attempts at the write that ends a test with faults. They are not among
+	// Ops: no read follows them, so a checker would take them for lost.
+	FinalWrites []*Op
 	// Remarks tell the user which assumptions were made while reading the file.
 	Remarks []string
 	// Incomplete says why the end of the history is missing, or is "". An incomplete history may
@@ -210,4 +215,14 @@ type History struct {
 	Foreign bool
 
 	timeline atomic.Value // of the Notes, which must not change in place once it is set
+}
+
+// splitFinalWrites moves the final writes from the end of Ops to FinalWrites.
+func (h *History) splitFinalWrites() {
+	end := len(h.Ops)
+	for end > 0 && h.Ops[end-1].Phase == FinalWrite {
+		end--
+	}
+	h.FinalWrites = append(h.FinalWrites, h.Ops[end:]...)
+	h.Ops = h.Ops[:end]
 }

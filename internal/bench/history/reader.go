@@ -327,6 +327,7 @@ func (r *Reader) finish() *History {
 		Header: r.Header, Ops: r.ops, Notes: r.notes, Foreign: r.Foreign,
 		Remarks: append(r.dialectRemarks(), r.remarks...), Incomplete: r.missingEnd(),
 	}
+	h.splitFinalWrites()
 	if r.events.cut {
 		h.Remarks = append(h.Remarks, fmt.Sprintf(
 			"the file is cut off in line %d: only the events before it are checked", r.events.line))

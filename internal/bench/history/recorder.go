@@ -147,7 +147,9 @@ func (r *Recorder) Note(f string, value any, change func()) Moment {
 func (r *Recorder) History(h Header) *History {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return &History{Header: h, Ops: slices.Clone(r.ops), Notes: slices.Clone(r.notes)}
+	recorded := &History{Header: h, Ops: slices.Clone(r.ops), Notes: slices.Clone(r.notes)}
+	recorded.splitFinalWrites()
+	return recorded
 }
 
 // Counts returns how many operations have been invoked and how many have completed.

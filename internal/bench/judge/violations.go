@@ -14,7 +14,7 @@ import (
 
 // noteMalformed records each malformed reply as a protocol violation.
 func (e *Evidence) noteMalformed() {
-	for _, o := range e.History.Ops {
+	for _, o := range slices.Concat(e.History.Ops, e.History.FinalWrites) {
 		if text, found := o.Violation(); found {
 			v := &protocol.Violation{Node: o.Node, Why: text, At: o.Returned.Time}
 			e.Violations.AddFor(o, v)

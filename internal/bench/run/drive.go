@@ -182,7 +182,20 @@ func (b *bench) runFinals(ctx context.Context) error {
 			b.findForwardingLoop(ctx)
 		}
 	}
-	return err
+	// The write comes last, so that neither the figures nor the idle rate include its messages.
+	w, hasState := b.workload.(workload.Writer)
+	if err != nil || !hasState || !b.needsFinalWrite() {
+		return err
+	}
+	return b.load.FinalWrite(ctx, w, &finals)
+}
+
+// needsFinalWrite reports whether the verdict depends on a write after the final reads.
+func (b *bench) needsFinalWrite() bool {
+	t := b.spec
+	hasFaults := len(t.Faults.Names()) > 0 || len(t.Load.Scenarios) > 0
+	hasServedReads := len(b.evidence.Finals.Failed) == 0
+	return hasFaults && hasServedReads && !t.Rules.Quirks && !t.Rules.SafetyOnly
 }
 
 // stayingDown returns the nodes that are not restarted for the final reads. A plan that kills a

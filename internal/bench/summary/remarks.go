@@ -51,9 +51,10 @@ func uncheckedNodes(r result.Result) (all []result.Unchecked) {
 	return all
 }
 
-// uncheckedRecovery says that the load has not shown writes after the faults.
+// uncheckedRecovery says that the test has not shown writes after the faults.
 func uncheckedRecovery(r result.Result) []result.Unchecked {
-	if r.Faults.Stops == (figures.Stops{}) || len(r.Faults.Effective) == 0 {
+	hasWritten := r.Finals != nil && r.Finals.Written
+	if hasWritten || r.Faults.Stops == (figures.Stops{}) || len(r.Faults.Effective) == 0 {
 		return nil
 	}
 	const text = "Not checked: whether writes resume after the faults. None did during the load."

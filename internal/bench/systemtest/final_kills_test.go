@@ -53,6 +53,11 @@ func TestKillIsFollowedByFinalReads(t *testing.T) {
 		n.on["read"] = func(m letter) { n.fail(m, 20) }
 		refusingFor(3*time.Second, 11)(n)
 	}
+	readOnly := func(n *sketch) { n.on["write"] = func(m letter) { n.fail(m, 11) } }
+	garblesWrites := func(n *sketch) {
+		serve := n.on["write"]
+		n.on["write"] = func(m letter) { n.on["write"] = serve; n.answer(m, "read_ok", nil) }
+	}
 	stored, quirks := Flags{DataFlag: "--data-dir"}, Flags{MaelstromQuirks: true}
 	for _, c := range []struct {
 		name, plan string
@@ -67,6 +72,9 @@ func TestKillIsFollowedByFinalReads(t *testing.T) {
 		{"all refuse without directories", "1s 1.1s kill all", refuses, Flags{}, invalid, 0},
 		{"majority is wiped", "1s 1.1s wipe n0 n1", refuses, stored, unknown, 0},
 		{"minority is wiped", "1s 1.1s wipe n0", refuses, stored, invalid, 0},
+		{"read-only after a wipe of most", "1s 1.1s wipe n0 n1", readOnly, stored, unknown, 3},
+		{"read-only after a wipe of one", "1s end wipe n0", readOnly, stored, invalid, 3},
+		{"malformed final write", "1s end kill n0", garblesWrites, stored, invalid, 3},
 		{"follower refuses", "1s 1.1s kill n1", refuses, stored, valid, 2},
 		{"follower fails", "1s 1.1s kill n1", refusingFor(time.Hour, 13), stored, invalid, 2},
 		{"follower refuses, then forgets", "1s end kill n1", forgetsLate, stored, invalid, 3},
@@ -254,6 +262,53 @@ func TestPassNamesTheNodesThatServedNoFinalRead(t *testing.T) {
 		for _, output := range []string{text, checked, fmt.Sprint(summary.NotChecked(r.Result))} {
 			if !strings.Contains(output, "Not checked: "+want) {
 				t.Errorf("%s:\n%s", plan, output)
+			}
+		}
+	}
+}
+
+func TestClusterMustServeAWriteAfterTheFaults(t *testing.T) {
+	t.Parallel()
+	const valid, invalid = checker.Valid, checker.Invalid
+	for name, c := range map[string]struct {
+		readOnly time.Duration // after a restart
+		leader   string        // it is never read-only
+		ignores  bool          // writes, instead of refusing them
+		options  Flags
+		want     checker.Verdict
+	}{
+		"refuses":       {readOnly: time.Hour, want: invalid},
+		"ignores":       {readOnly: time.Hour, ignores: true, want: invalid},
+		"slow election": {readOnly: 25 * time.Second, want: valid},
+		"only a leader": {readOnly: time.Hour, leader: "n2", ignores: true, want: valid},
+		"quirks":        {readOnly: time.Hour, options: Flags{MaelstromQuirks: true}, want: valid},
+	} {
+		for _, workload := range []string{
+			options.LinKV, "txn-list-append", "g-set", "pn-counter", "broadcast", "kafka",
+		} {
+			serving := new(lossyDisk).serving(workload)
+			node := func(n *sketch) {
+				serving(n)
+				isReadOnly := n.disk["has run"] != nil && n.id != c.leader
+				n.disk["has run"] = true
+				n.after(c.readOnly, func() { isReadOnly = false })
+				for _, kind := range []string{"write", "txn", "add", "broadcast", "send"} {
+					serve := n.on[kind]
+					n.on[kind] = func(m letter) {
+						if !isReadOnly || m.src[0] == 'n' || m.body.Get("txn.0.0").Str == "r" {
+							serve(m)
+						} else if !c.ignores {
+							n.fail(m, 11)
+						}
+					}
+				}
+			}
+			o := c.options.With(Flags{NemesisPlan: writePlan(t, "end end kill all"), Rate: 20})
+			r, text := mistake{node: node, options: o}.run(t, workload)
+			blamesWrite := strings.Contains(fmt.Sprint(r.Reasons), "no node served a write")
+			stored := checkPath(t, r.Store).Verdict
+			if r.Verdict != c.want || stored != c.want || blamesWrite != (c.want == invalid) {
+				t.Errorf("%s, %s: stored as %s:\n%s", name, workload, stored, text)
 			}
 		}
 	}

@@ -33,6 +33,12 @@ type Workload interface {
 	Help() Help
 }
 
+// Writer is a workload with state. After faults, its cluster must serve a final write.
+type Writer interface {
+	// NextWrite is like Next, but returns an update that no state permits a node to refuse.
+	NextWrite(draws *rand.Rand) Operation
+}
+
 // Operation is an operation that a client can perform. Its fields hold the arguments and, after
 // Invoke has succeeded, the result.
 type Operation interface {

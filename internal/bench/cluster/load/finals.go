@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"maelraft/internal/bench/cluster/clock"
@@ -43,6 +44,8 @@ type Finals struct {
 	Unserved []string `json:"unserved,omitempty"`
 	// Failed lists all such nodes.
 	Failed []string `json:"-"`
+	// Written is set if a node has served the final write, which the counts above omit.
+	Written bool `json:"written,omitempty"`
 	// Down lists the nodes that were not asked, because they were not restarted.
 	Down []string `json:"down,omitempty"`
 	// Seconds is the time from the end of the load, including the time to heal faults.
@@ -193,4 +196,54 @@ func (r *Run) isPermittedRefusal(op *history.Op, i int) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.MayRefuse && op.Code == history.Unavailable && r.served[i]
+}
+
+// FinalWrite follows Finish. It asks the nodes for a write until one of them serves it. They start
+// a finalPause apart, so that a healthy cluster usually gets only one.
+func (r *Run) FinalWrite(ctx context.Context, w workload.Writer, f *Finals) error {
+	draws := clock.Stream(r.Seed, "finals", "write")
+	next := func() workload.Operation {
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		return w.NextWrite(draws)
+	}
+	return r.phase(ctx, func(ctx context.Context) {
+		f.Written = r.untilServed(ctx, history.FinalWrite, next, finalTimeout, finalPause)
+		if !f.Written {
+			f.Failed = r.finalNodes()
+		}
+	})
+}
+
+// untilServed sends operations to each node that is up, and reports whether any has served one. It
+// gives up on a node after limit, or if a retry is pointless. The nodes start stagger apart.
+func (r *Run) untilServed(
+	ctx context.Context, phase history.Phase, next func() workload.Operation,
+	limit, stagger time.Duration,
+) bool {
+	unserved, stop := context.WithCancel(ctx)
+	defer stop()
+	var served atomic.Bool
+	var nodes sync.WaitGroup
+	for _, node := range r.finalNodes() {
+		nodes.Go(func() {
+			limited, cancel := r.Watch.WithTimeout(unserved, limit)
+			defer cancel()
+			c := r.open(node)
+			var previous history.Code
+			for clock.Sleep(limited, finalPause) {
+				op := r.perform(ctx, c, next(), phase)
+				if op.Served() {
+					served.Store(true)
+					stop()
+				} else if r.isRetryPointless(op, previous) {
+					return
+				}
+				previous = op.Code
+			}
+		})
+		clock.Sleep(unserved, stagger)
+	}
+	nodes.Wait()
+	return served.Load()
 }

@@ -3,10 +3,8 @@ package load
 import (
 	"context"
 	"slices"
-	"sync"
 	"time"
 
-	"maelraft/internal/bench/cluster/clock"
 	"maelraft/internal/bench/history"
 	"maelraft/internal/bench/workload"
 )
@@ -29,20 +27,6 @@ func (r *Run) WasRefused() bool {
 func (r *Run) AwaitService(ctx context.Context, newRead func() workload.Operation) error {
 	return r.phase(ctx, func(ctx context.Context) {
 		r.heal(ctx)
-		waiting, stop := r.Watch.WithTimeout(ctx, FirstElection)
-		defer stop()
-		var nodes sync.WaitGroup
-		for _, node := range r.cluster.Nodes() {
-			nodes.Go(func() {
-				c := r.open(node)
-				for clock.Sleep(waiting, finalPause) {
-					if r.perform(ctx, c, newRead(), history.Final).Served() {
-						stop()
-					}
-				}
-			})
-			clock.Sleep(ctx, finalStagger)
-		}
-		nodes.Wait()
+		r.untilServed(ctx, history.Final, newRead, FirstElection, finalStagger)
 	})
 }

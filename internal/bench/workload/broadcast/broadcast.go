@@ -98,6 +98,11 @@ func (w *Workload) Next(draws *rand.Rand) workload.Operation {
 	if draws.IntN(2) == 0 {
 		return &Read{}
 	}
+	return w.NextWrite(draws)
+}
+
+// NextWrite implements workload.Writer.
+func (w *Workload) NextWrite(*rand.Rand) workload.Operation {
 	w.sent++
 	return &Broadcast{Message: w.sent - 1}
 }

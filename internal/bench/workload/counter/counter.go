@@ -81,6 +81,9 @@ func (w *Workload) Next(draws *rand.Rand) workload.Operation {
 	}
 }
 
+// NextWrite implements workload.Writer.
+func (w *Workload) NextWrite(*rand.Rand) workload.Operation { return &Add{Delta: 1} }
+
 // Final reads every node once more.
 func (w *Workload) Final() []workload.Operation { return []workload.Operation{&Read{}} }
 

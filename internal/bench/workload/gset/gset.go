@@ -74,6 +74,11 @@ func (w *Workload) Next(draws *rand.Rand) workload.Operation {
 	case w.repeats && w.added > w.retired && draws.IntN(20) == 0:
 		return &Add{Element: w.retired + draws.IntN(w.added-w.retired)}
 	}
+	return w.NextWrite(draws)
+}
+
+// NextWrite implements workload.Writer.
+func (w *Workload) NextWrite(*rand.Rand) workload.Operation {
 	w.added++
 	return &Add{Element: w.added - 1}
 }

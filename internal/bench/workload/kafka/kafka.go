@@ -57,6 +57,9 @@ func (w *Workload) Next(draws *rand.Rand) workload.Operation {
 	return w.send(draws)
 }
 
+// NextWrite implements workload.Writer.
+func (w *Workload) NextWrite(draws *rand.Rand) workload.Operation { return w.send(draws) }
+
 // send returns a Send of a new message.
 func (w *Workload) send(draws *rand.Rand) *Send {
 	key, value := w.keys.DrawWrite(draws)

@@ -115,6 +115,11 @@ func (w *Workload) Next(draws *rand.Rand) workload.Operation {
 	return w.NextFor(k.number, draws.IntN(2) == 0, draws)
 }
 
+// NextWrite implements workload.Writer.
+func (w *Workload) NextWrite(draws *rand.Rand) workload.Operation {
+	return &Write{Pair{w.drawActive(draws).number, fmt.Append(nil, draws.IntN(values))}}
+}
+
 // drawActive returns an active key, and counts an operation on it.
 func (w *Workload) drawActive(draws *rand.Rand) *key {
 	i := draws.IntN(len(w.active))

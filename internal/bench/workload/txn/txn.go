@@ -63,6 +63,14 @@ func (w *Workload) Next(draws *rand.Rand) workload.Operation {
 	return t
 }
 
+// NextWrite implements workload.Writer.
+func (w *Workload) NextWrite(draws *rand.Rand) workload.Operation {
+	key, value := w.keys.DrawWrite(draws)
+	t := w.empty()
+	t.MicroOps = []isolation.MicroOp{{F: w.write, Key: key, Value: value}}
+	return t
+}
+
 // Final reads all keys. Otherwise the last writes would never be observed.
 func (w *Workload) Final() (all []workload.Operation) {
 	length := min(finalLength, w.MaxLength, w.Keys)
