@@ -26,7 +26,7 @@ type eventText func(event) string
 
 // describe returns the text of Phase.Event.
 func (e *episode) describe(ends bool, nodes, hit []string, leader string) string {
-	if e.isEmpty() {
+	if e.isEmpty() || len(e.Paused) > 0 && len(hit) == 0 { // a kill has ended the pause
 		return ""
 	}
 	fault, what := lookup(e.Fault), event{e, nodes, hit, leader}

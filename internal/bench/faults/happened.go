@@ -19,7 +19,7 @@ const (
 	NoTime    Obstacle = iota // the load has ended first
 	NoLeader                  // the fault is meant for the leader, and none was known
 	NoLink                    // one side of the fault has no node
-	NodesDown                 // the nodes of a pause were killed or starting
+	NodesDown                 // its nodes were killed or starting
 	NoChange                  // the cluster has made none of the changes of members
 	NoOverlap                 // the load did not run for half of the fault's time
 	NoWrite                   // no write was acknowledged before a kill

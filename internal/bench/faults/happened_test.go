@@ -131,7 +131,7 @@ func TestMissedLines(t *testing.T) {
 		"1 3 kill n0\n1.5 2 pause n0":               {{Request{Pause, 2}, NodesDown}},
 		"1 2 partition n0\n2 3 partition n0 n1 n2":  {{Request{Partition, 2}, NoLink}},
 		"1 2 kill leader\n3 end kill n0":            {{Request{Kill, 1}, NoLeader}},
-		"3.9 3.95 kill n0\n3.96 end kill n0":        {{Request{Kill, 2}, NoTime}},
+		"3.9 3.95 kill n0\n3.96 end kill n0":        {{Request{Kill, 2}, NodesDown}},
 		"0 end slow leader\n0 end one-way n0 -> n1": {{Request{Slow, 1}, NoLeader}},
 	} {
 		plan, err := faultplan.Parse(text)
@@ -196,8 +196,8 @@ func TestKillMustLieBetweenAWriteAndARead(t *testing.T) {
 	}{
 		{500 * ms, 3000 * ms, "[1s 1.2s 2s]", nil},
 		{500 * ms, 1800 * ms, "[1s 1.2s 2s]", []Miss{{wipe, NoRead}}},
-		{2200*ms - 1, 3900 * ms, "[1.2s 2.2s 3.2s]", nil}, // the kills keep their distance
-		{3200*ms - 1, 3900 * ms, "[1.2s 3.2s]", []Miss{{wipe, NoTime}}},
+		{1800*ms - 1, 3900 * ms, "[1.2s 1.8s 2.8s]", nil}, // the kills keep their distance
+		{2500*ms - 1, 3900 * ms, "[1.2s 2.5s 3s]", nil},   // but not beyond the load
 		{5000 * ms, 5000 * ms, "[1.2s]", []Miss{{kill, NoWrite}, {wipe, NoWrite}}},
 	} {
 		n := disturb(t, protocol.Names(3), func(n *Nemesis) {

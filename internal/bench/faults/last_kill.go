@@ -27,9 +27,4 @@ func (n *Nemesis) LastKill(drawn []string) (_ faultplan.Line, ok bool) {
 }
 
 // KillAll plays a line that starts after the load. Heal restarts the nodes.
-func (n *Nemesis) KillAll(l faultplan.Line) {
-	e := newEpisode(l)
-	e.Kind, e.Killed, e.cut = l.Fault+" "+hitAll, n.Nodes, fullCut
-	n.start(e)
-	n.awaitExits(n.Nodes, nil)
-}
+func (n *Nemesis) KillAll(l faultplan.Line) { n.killNow(l, n.Nodes) }

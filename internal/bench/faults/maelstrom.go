@@ -54,13 +54,17 @@ func (s *ProcessFaults) play(p *player) {
 	for at := time.Duration(0); p.wait(at.Truncate(tick)); at += clock.Gap(s.draws, s.interval) {
 		name := s.names[s.draws.IntN(len(s.names))]
 		e := s.active[name]
+		if e != nil {
+			p.mu.Lock()
+			e.endAt(p.at)
+			p.mu.Unlock()
+		}
 		switch {
 		case e == nil && name == Kill:
 			s.kill(p)
 		case e == nil:
 			s.pause(p)
 		case name == Kill:
-			p.setEnd(e)
 			started := make(chan struct{})
 			p.beside.Go(func() {
 				s.start(cmp.Or(p.Test, p.ctx))
@@ -70,18 +74,15 @@ func (s *ProcessFaults) play(p *player) {
 				return
 			}
 		default:
-			p.setEnd(e)
 			s.resume(p.ctx)
 		}
 		at = max(at, p.at)
 	}
 }
 
-// setEnd gives the line of a fault its end, which is now.
-func (p *player) setEnd(e *episode) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	e.line.Until, e.isOver = p.at, true
+// endAt gives the line of a fault its end. The caller holds mu.
+func (e *episode) endAt(at time.Duration) {
+	e.line.Until, e.length, e.isOver = at, at-e.line.From, true
 }
 
 // Heal ends all faults of the nemesis in Maelstrom's order: partitions, pauses, kills. Like
@@ -175,7 +176,7 @@ func (s *ProcessFaults) forgetPause(killed []string, at time.Duration) {
 	rest.Paused = members.Without(whole.Paused, killed)
 	rest.line.Targets = only(rest.Paused...)
 	whole.line.Targets = only(members.Without(whole.Paused, rest.Paused)...)
-	whole.line.Until, whole.isOver = at, true
+	whole.endAt(at)
 	whole.ended.Time = n.Recorder.Now()
 	if i := slices.Index(n.active, whole); i >= 0 {
 		n.active[i] = &rest

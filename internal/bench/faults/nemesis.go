@@ -155,12 +155,16 @@ func (n *Nemesis) start(e *episode) {
 // Kill kills nodes now, outside any schedule. fault is Kill, or PowerCut for a cut that keeps
 // nothing. The result restarts the nodes, and returns when they have answered init.
 func (n *Nemesis) Kill(ctx context.Context, fault string, nodes ...string) (restart func()) {
-	kind := fault + " " + hitOf(len(nodes), len(n.Nodes), false)
-	e := &episode{Fault: fault, Kind: kind, Killed: nodes, cut: fullCut}
-	e.line = faultplan.KillOfAll(fault) // it has no time to keep
-	n.start(e)
-	n.awaitExits(e.Killed, nil)
+	e := n.killNow(faultplan.KillOfAll(fault), nodes) // it has no time to keep
 	return func() { n.End(ctx, e) }
+}
+
+func (n *Nemesis) killNow(l faultplan.Line, nodes []string) *episode {
+	e := newEpisode(l)
+	e.Kind, e.Killed, e.cut = l.Fault+" "+hitOf(len(nodes), len(n.Nodes), false), nodes, fullCut
+	n.start(e)
+	n.awaitExits(nodes, nil)
+	return e
 }
 
 // End ends a fault. A node or link that another active fault also affects stays affected.

@@ -97,7 +97,7 @@ func (n *Nemesis) describe(e *episode, ends bool, hit []string, leader string) s
 	switch {
 	case !e.isPlanned():
 		return text
-	case e.isEmpty() && ends:
+	case text == "" && ends:
 		return text
 	case e.isEmpty() && e.Links != nil:
 		text = "affects no link, because one side has no node"

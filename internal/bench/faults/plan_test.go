@@ -138,6 +138,10 @@ func TestOrderOfPlannedFaults(t *testing.T) {
 				"2s line 2: ended, but line 3 continues; 3s line 3: resumed n0",
 		},
 		{
+			"a kill ends a pause", "0.5 1.8 pause n0\n1.2 2 kill n0",
+			"500ms line 1: paused n0; 1.2s line 2: killed n0; 2s line 2: restarted n0",
+		},
+		{
 			"a cut may turn out empty", "1 2 partition leader n0 n1 follower follower",
 			"1s line 1: cut no link, because one side has no node",
 		},

@@ -38,20 +38,23 @@ func (p *player) awaitWrite(e *episode) bool {
 	if !p.Strict || !p.HasState || !faultplan.Kills(e.Fault) {
 		return true
 	}
-	delay := new(time.Duration)
-	if e.isPlanned() {
-		delay = &p.killDelay
+	var since, waited time.Duration
+	if e.Fault == PowerCut {
+		since = disk.StartGrace
 	}
-	for !p.Recorder.HasAcknowledgedWrite() {
+	for !p.Recorder.HasWrittenSince(since) {
 		e.obstacle = NoWrite
-		next := p.nextTick()
-		*delay = max(*delay, next+p.pollTime()-e.choosesAt())
-		if !p.wait(next) {
+		if !p.wait(p.nextTick()) {
 			return false
 		}
+		waited = max(p.at+p.pollTime()-e.choosesAt(), 0)
 	}
-	e.obstacle, e.awaitedWrite = NoTime, *delay > 0
-	e.postpone(*delay)
+	if e.isPlanned() {
+		p.killDelay = max(p.killDelay, waited)
+		waited = max(waited, min(p.killDelay, (p.Limit-e.line.From)/2)) // it stays within the load
+	}
+	e.obstacle, e.awaitedWrite = NoTime, waited > 0
+	e.postpone(waited)
 	return true
 }
 
@@ -94,6 +97,7 @@ func (p *player) awaitNodes(e *episode) bool {
 	return p.await(func() bool {
 		isReady := !p.isStarting(e.Killed) && !p.owesRestart(e)
 		if !isReady {
+			e.obstacle = NodesDown
 			p.unaim(e) // a starting node may wait for one whose sync is held
 		}
 		return isReady

@@ -70,7 +70,7 @@ type Recorder struct {
 	events int
 	ended  int
 	served int
-	wrote  bool
+	write  *Op   // the latest that was acknowledged
 	bytes  int64 // of all values
 	ops    []*Op
 	notes  []Note
@@ -125,7 +125,9 @@ func (r *Recorder) Return(op *Op) {
 	if op.Served() {
 		r.served++
 	}
-	r.wrote = r.wrote || op.IsAcknowledgedWrite()
+	if op.IsAcknowledgedWrite() {
+		r.write = op
+	}
 	op.Returned = r.add(e)
 }
 
@@ -166,11 +168,11 @@ func (r *Recorder) Served() int {
 	return r.served
 }
 
-// HasAcknowledgedWrite reports whether a write of the load has succeeded.
-func (r *Recorder) HasAcknowledgedWrite() bool {
+// HasWrittenSince reports whether the latest acknowledged write was invoked at or after a time.
+func (r *Recorder) HasWrittenSince(at time.Duration) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.wrote
+	return r.write != nil && r.write.Invoked.Time >= at
 }
 
 // Bytes returns the total size of all recorded values, encoded as JSON.

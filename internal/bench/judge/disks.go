@@ -58,12 +58,13 @@ func missedDiskFault(e *Evidence) (found []cause) {
 // because it may be only a log.
 func (e *Evidence) whyDataWasNotAtRisk() string {
 	d := e.Disks
+	isUnasked := e.Test.Faults.InScenarios != "" // the result lists what such cuts have not checked
 	switch {
+	case isUnasked && d.Checked:
 	case d.Outside != "":
 		return printable.Sprintf("a node wrote %s, which is outside its directory. Store data in "+
 			"the directory of --data-flag, and log there or to stderr.", d.Outside)
-	case d.MayHideLoss != "" && e.Test.Faults.InScenarios != "":
-		// The user has not asked for these cuts. The result lists the file as not checked.
+	case isUnasked && d.MayHideLoss != "":
 	case d.MayHideLoss != "":
 		return printable.Sprintf("%s was left unchanged, because %s. Let the node itself open the "+
 			"file by name, write it with plain calls, and call fsync. "+

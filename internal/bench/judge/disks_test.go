@@ -79,6 +79,7 @@ func TestWhichFaultsOfDisksAreMissed(t *testing.T) {
 func TestCutsOfScenariosNeedNotKnowAFile(t *testing.T) {
 	for disks, isMissed := range map[*figures.Disks]bool{
 		{MayHideLoss: "n0/log"}: false, {MayHideLoss: "n0/log", Outside: "/log"}: true,
+		{Checked: true, Outside: "/log"}: false,
 	} {
 		e := &Evidence{Disks: *disks, Facts: &figures.Facts{}}
 		e.Test.Faults.InScenarios = "power-cut"

@@ -74,7 +74,7 @@ var obstacles = map[faults.Obstacle]struct{ why, planned, drawn string }{
 	faults.NoLeader: {why: "no leader was known", planned: "leave time for an election, and let the " +
 		"nodes answer status or send Raft's messages (docs/bench/faults.md#aim-at-the-leader)"},
 	faults.NoLink:    {"no link was cut", "name other nodes, or raise --node-count", "use more nodes"},
-	faults.NodesDown: {"the nodes to pause were down", "pause them while they run", sooner},
+	faults.NodesDown: {"its nodes were down or still starting", "let it come while they run", sooner},
 	faults.NoChange:  {why: "the cluster confirmed no change of members", drawn: sooner},
 	faults.NoOverlap: {
 		why:     "it lasted no time, or the bench stalled for half of it",

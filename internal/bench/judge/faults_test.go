@@ -49,8 +49,8 @@ func TestUnplayedFaultSaysWhatToChange(t *testing.T) {
 		"no leader was known":                  {missingKill(1, faults.NoLeader)},
 		"cut; name other nodes":                {missingKill(1, faults.NoLink)},
 		"use more nodes":                       {missingKill(0, faults.NoLink)},
-		"pause them while they run":            {missingKill(1, faults.NodesDown)},
-		"were down; raise --time-limit":        {missingKill(0, faults.NodesDown)},
+		"let it come while they run":           {missingKill(1, faults.NodesDown)},
+		"starting; raise --time-limit":         {missingKill(0, faults.NodesDown)},
 		"no change of members":                 {missingKill(0, faults.NoChange)},
 	} {
 		got := missedFault(evidenceOf("read", edits...))[0].Text

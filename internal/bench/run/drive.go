@@ -187,6 +187,7 @@ func (b *bench) runFinals(ctx context.Context) error {
 	if err != nil || !hasState || !b.needsFinalWrite() {
 		return err
 	}
+	b.out.Doing("The final reads are done. Waiting until a node serves a write ...")
 	return b.load.FinalWrite(ctx, w, &finals)
 }
 

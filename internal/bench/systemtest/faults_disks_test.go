@@ -150,8 +150,8 @@ func TestFaultsOfDisksInRealTime(t *testing.T) {
 		"a cut before any write elsewhere": {
 			"stores elsewhere", "0s 0.1s power-cut all", checker.Unknown, []string{"is outside"},
 		},
-		"a cut before any write": {"is lazy", "0s 0.1s power-cut all", checker.Unknown, []string{
-			"no cut came after a node had written n0/journal",
+		"a cut before any write": {"is lazy", "0s 0.1s power-cut all", checker.Invalid, []string{
+			"kills wait for the first acknowledged write",
 		}},
 		"a wipe of an unused directory": {"stores elsewhere", wipe, checker.Valid, []string{
 			"Not checked: a wipe of n0 found no data",

@@ -77,7 +77,8 @@ func TestMaelstromLimitsTheQueueOfAPausedNode(t *testing.T) {
 	nodes := pingers("", 20*time.Millisecond)
 	limited, _ := mustRun(t, "", maelstromOptions(t, flags), using(nodes))
 	kept, _ := mustType(t, flags, nodes)
-	if limited.Faults.Dropped == 0 || kept.Faults.Dropped > 0 || kept.Faults.Effective["pause"] == 0 {
+	if limited.Faults.Dropped == 0 || kept.Faults.Dropped > 0 || kept.Faults.Effective["pause"] == 0 ||
+		limited.Faults.Effective["pause"] < 2 {
 		t.Errorf("got %+v and %+v", limited.Faults, kept.Faults)
 	}
 }

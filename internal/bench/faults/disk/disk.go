@@ -26,6 +26,10 @@ const (
 	MaxFiles = 10_000
 )
 
+// StartGrace is for how long after its first output a process may still be writing the files of its
+// start, such as one with its process ID.
+const StartGrace = 100 * time.Millisecond
+
 // Disk is the data directory of one node, over all of its restarts.
 type Disk struct {
 	dir    string

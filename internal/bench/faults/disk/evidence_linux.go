@@ -14,10 +14,6 @@ import (
 
 // This file finds out how much a power cut has checked. It has no say in what the cut does.
 
-// startGrace is for how long after its first output a process may still be writing the files of its
-// start, such as one with its process ID.
-const startGrace = 100 * time.Millisecond
-
 // period is a time in which a node was serving. Only the current one has no end.
 type period struct{ from, to time.Time }
 
@@ -25,7 +21,7 @@ type period struct{ from, to time.Time }
 func (l *ledger) noteOutput(now time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.serving = append(l.serving, period{from: now.Add(startGrace)})
+	l.serving = append(l.serving, period{from: now.Add(StartGrace)})
 }
 
 // noteStart ends the period of the previous process.
@@ -55,11 +51,12 @@ const maxLockSize = 11
 
 // mayHoldState reports whether a file may have data that the node's replies depend on.
 func (l *ledger) mayHoldState(path string, info fs.FileInfo) bool {
+	return hasData(path, info) && l.wasServing(info.ModTime())
+}
+
+func hasData(path string, info fs.FileInfo) bool {
 	isLock := info.Size() <= maxLockSize && lockName.MatchString(path)
-	if isLock || cacheName.MatchString(path) {
-		return false
-	}
-	return info.Size() > 0 && l.wasServing(info.ModTime())
+	return info.Size() > 0 && !isLock && !cacheName.MatchString(path)
 }
 
 func (l *ledger) stateFiles() (inside, outside string) {
@@ -82,7 +79,7 @@ func (l *ledger) noteOutside(o opening) {
 	isFile := err == nil && info.Mode().IsRegular()
 	isNew := err != nil && o.flags&unix.O_CREAT != 0
 	if isFile || isNew {
-		l.outside[o.path] = true
+		l.outside[o.path] = l.outside[o.path] || o.flags&unix.O_ACCMODE == unix.O_RDWR
 	}
 }
 
@@ -93,7 +90,8 @@ func (l *ledger) findOutside() string {
 		if err != nil || l.contains(path) || isOwnOutput(info) {
 			continue
 		}
-		if l.mayHoldState(path, info) {
+		mayBeMapped := l.outside[path] // a write through a mapping need not change the file's time
+		if l.mayHoldState(path, info) || mayBeMapped && hasData(path, info) {
 			return filepath.Clean(path)
 		}
 	}
