@@ -151,7 +151,7 @@ func TestFaultsOfDisksInRealTime(t *testing.T) {
 			"stores elsewhere", "0s 0.1s power-cut all", checker.Unknown, []string{"is outside"},
 		},
 		"a cut before any write": {"is lazy", "0s 0.1s power-cut all", checker.Invalid, []string{
-			"kills wait for the first acknowledged write",
+			"the bench cut the power of n0",
 		}},
 		"a wipe of an unused directory": {"stores elsewhere", wipe, checker.Valid, []string{
 			"Not checked: a wipe of n0 found no data",
