@@ -77,7 +77,7 @@ func TestFindingsShowValuesWithoutEscapes(t *testing.T) {
 		}
 		r, _ := checkText(t, g.out.Bytes())
 		anomaly := r.Checked.Strict.Anomalies[0]
-		story, last := strings.Join(anomaly.Story, "\n"), anomaly.Ops[len(anomaly.Ops)-1].String()
+		story, last := strings.Join(anomaly.Story.Strings(), "\n"), anomaly.Ops[len(anomaly.Ops)-1].String()
 		if !strings.Contains(story, "<b>&") || !strings.Contains(last, "<b>&") {
 			t.Errorf("%v:\n%s\n%s", c, story, last)
 		}

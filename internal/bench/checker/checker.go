@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"slices"
 
+	"maelraft/internal/bench/evidence"
 	"maelraft/internal/bench/history"
 )
 
@@ -148,7 +149,7 @@ func (r *Reading) GiveUp(format string, args ...any) {
 func (r *Reading) Report(name string, ops []*history.Op, format string, args ...any) {
 	a := Anomaly{Name: name, Ops: ops}
 	if r.Counts[name] < MaxExamples {
-		a.Story = []string{fmt.Sprintf(format, args...)}
+		a.Story = evidence.Lines{evidence.Remarkf(format, args...)}
 	}
 	r.Add(a)
 }
@@ -171,7 +172,7 @@ func (r *Reading) Malformed(op *history.Op, why string) {
 	r.Add(Anomaly{
 		Name: MalformedReply, Ops: []*history.Op{op},
 		Meaning: "A node sent a reply that the protocol does not allow.",
-		Story:   []string{op.Node + " " + why},
+		Story:   evidence.Lines{evidence.Of(op, "%s %s", op.Node, why)},
 	})
 }
 
@@ -185,7 +186,7 @@ func (r *Reading) ReportFloods(h *history.History) {
 		var story string
 		if n.F == Flood && json.Unmarshal(n.Value, &story) == nil {
 			r.Add(Anomaly{
-				Name: Flood, Story: []string{story},
+				Name: Flood, Story: evidence.Remarks(story),
 				Meaning: "Nodes send messages without end.",
 			})
 		}
@@ -201,7 +202,7 @@ type Anomaly struct {
 	// Meaning says in the workload's terms what is wrong. It guesses no cause.
 	Meaning string `json:"meaning"`
 	// Story describes this instance of the anomaly, one step per line.
-	Story []string `json:"story"`
+	Story evidence.Lines `json:"story"`
 	// Key is the key of the log or the store at which the anomaly is, or "" if the checker names
 	// none. Offset is the place in that log, or -1 if it is not known.
 	Key    string `json:"-"`
@@ -211,10 +212,21 @@ type Anomaly struct {
 	Ops      []*history.Op `json:"operations,omitempty"`
 	Arrows   []Arrow       `json:"arrows,omitempty"`
 	Captions []string      `json:"-"`
+	// Blamed has the one of the Ops that the history proves wrong, or else those that contradict each
+	// other. The other Ops only set up what they contradict. If it is nil, all Ops are blamed.
+	Blamed []*history.Op `json:"-"`
 	// Table shows the data involved, or is nil.
 	Table *Table `json:"table,omitempty"`
 	// Page is the checker's own visualization, a complete HTML page, or "".
 	Page string `json:"-"`
+}
+
+// Offenders returns the operations that a display marks as wrong.
+func (a Anomaly) Offenders() []*history.Op {
+	if a.Blamed == nil {
+		return a.Ops
+	}
+	return a.Blamed
 }
 
 // Arrow points from one operation of an anomaly to another that must be ordered after it.

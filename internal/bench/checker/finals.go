@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"maelraft/internal/bench/evidence"
 	"maelraft/internal/bench/history"
 )
 
@@ -47,8 +48,8 @@ func (r *Reading) LastAnswers(h *history.History, ops []*history.Op) (indexes []
 			r.Add(Anomaly{
 				Name: SilentNode, Ops: tries[:1],
 				Meaning: "A node served no final operation, although no fault was active.",
-				Story: []string{fmt.Sprintf("%s was asked %s and gave no result",
-					node, times(len(tries)))},
+				Story: evidence.Remarks(fmt.Sprintf("%s was asked %s and gave no result",
+					node, times(len(tries)))),
 			})
 		}
 	}

@@ -170,7 +170,7 @@ const shortStory = 4
 func (r *run) amend(f *result.Finding, e explanation) {
 	if f.Anomaly != nil {
 		a := r.example(*f)
-		f.Evidence, f.Wrong = a.Story, a.Ops
+		f.Evidence, f.Wrong = a.Story.Strings(), a.Ops
 	}
 	messages := r.transcripts(*f)
 	e.evidence = where(e.evidence, func(line string) bool { return !slices.Contains(messages, line) })

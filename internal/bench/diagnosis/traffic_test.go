@@ -9,6 +9,7 @@ import (
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/checker/logs"
 	"maelraft/internal/bench/checker/sets"
+	"maelraft/internal/bench/evidence"
 	"maelraft/internal/bench/history"
 	"maelraft/internal/bench/result"
 	"maelraft/internal/bench/workload/broadcast"
@@ -109,7 +110,7 @@ func FuzzRules(f *testing.F) {
 				}
 				for _, name := range names {
 					if name != "duplicate-id" { // only unique-ids has it
-						a := checker.Anomaly{Name: name, Ops: h.Ops, Story: []string{"key 1 offset 0"}}
+						a := checker.Anomaly{Name: name, Ops: h.Ops, Story: evidence.Remarks("key 1 offset 0")}
 						finding := result.Finding{Anomaly: &a, Wrong: h.Ops[1:]}
 						found, _ := r.apply(finding)
 						r.amend(&finding, found)

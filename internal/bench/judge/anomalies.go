@@ -120,7 +120,7 @@ func readingCauses(r checker.Reading, h *history.History, who string) (all []cau
 		text := anomalyReason(name, r.Counts[name])
 		if a.Undecided {
 			add(checker.Unknown, name,
-				strings.TrimSpace(text+": "+strings.Join(a.Story, "; ")+". "+a.Meaning))
+				strings.TrimSpace(text+": "+strings.Join(a.Story.Strings(), "; ")+". "+a.Meaning))
 		} else {
 			add(checker.Invalid, name, text).Subject.Count = r.Counts[name]
 		}

@@ -72,7 +72,7 @@ func without(f result.Finding, earlier result.Finding) result.Finding {
 		f.Advice = ""
 	}
 	if f.Text == earlier.Text && f.Anomaly != nil {
-		f.Text, f.Evidence = f.Anomaly.Meaning, f.Anomaly.Story
+		f.Text, f.Evidence = f.Anomaly.Meaning, f.Anomaly.Story.Strings()
 	}
 	return f
 }
@@ -93,7 +93,7 @@ func completeFindings(r result.Result) []result.Finding {
 		}
 		if !slices.ContainsFunc(all, isAbout) {
 			all = append(all, result.Finding{
-				Name: a.Name, Text: a.Meaning, Evidence: a.Story, Wrong: a.Ops, Anomaly: a,
+				Name: a.Name, Text: a.Meaning, Evidence: a.Story.Strings(), Wrong: a.Ops, Anomaly: a,
 			})
 		}
 	}

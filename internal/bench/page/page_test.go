@@ -20,6 +20,7 @@ import (
 	"maelraft/internal/bench/cluster/members"
 	"maelraft/internal/bench/cluster/network"
 	"maelraft/internal/bench/cluster/protocol"
+	"maelraft/internal/bench/evidence"
 	"maelraft/internal/bench/faults"
 	"maelraft/internal/bench/figures"
 	"maelraft/internal/bench/history"
@@ -92,7 +93,7 @@ func fakeStory(n int) result.Story {
 	s.Result.ViolationCount = 1
 	s.Result.Violations = []*protocol.Violation{{Node: "n0", Line: hostile, Why: hostile, Asks: protocol.AskLine, At: end / 3}}
 	s.Result.Checked.Strict.Add(checker.Anomaly{
-		Name: "odd", Story: []string{"key 0:", hostile, "no order explains it"}, Page: "<html><script>" + hostile + "</script></html>",
+		Name: "odd", Story: evidence.Remarks("key 0:", hostile, "no order explains it"), Page: "<html><script>" + hostile + "</script></html>",
 	})
 	s.Messages = fakeJournal(end, 50)
 	return s
@@ -277,7 +278,7 @@ func TestPageOfImpossibleHistory(t *testing.T) {
 	s.Result.Violations = nil
 	s.Result.Checked.Strict = checker.Reading{}
 	s.Result.Checked.Strict.Add(checker.Anomaly{
-		Name: "not-linearizable", Story: []string{"write 1: ok"}, Ops: s.Ops[:3], Page: "<html>" + drawsAtOnce + "</html>",
+		Name: "not-linearizable", Story: evidence.Remarks("write 1: ok"), Ops: s.Ops[:3], Page: "<html>" + drawsAtOnce + "</html>",
 	})
 	text := pageText(t, s)
 	checkPage(t, text)

@@ -140,7 +140,7 @@ func (r Result) findingOf(c Cause) Finding {
 	for _, a := range slices.Concat(counting.Anomalies, other.Anomalies) {
 		if isNamed(a.Name) && !a.Undecided {
 			return Finding{
-				Name: a.Name, Text: a.Meaning, Subject: about, Evidence: a.Story, Wrong: a.Ops,
+				Name: a.Name, Text: a.Meaning, Subject: about, Evidence: a.Story.Strings(), Wrong: a.Ops,
 				Anomaly: &a,
 			}
 		}

@@ -175,9 +175,9 @@ func gradeTest(r store.Result) TestGrade {
 		})
 	}
 	for _, a := range result.Counted(r.Checked, r.Quirks).Anomalies {
-		text := cmp.Or(a.Meaning, strings.Join(a.Story, "; "))
+		text := cmp.Or(a.Meaning, strings.Join(a.Story.Strings(), "; "))
 		add(subject.Of(subject.History, a.Name),
-			findingGrade{Name: a.Name, Text: text, Proof: a.Story})
+			findingGrade{Name: a.Name, Text: text, Proof: a.Story.Strings()})
 	}
 	place := func(g findingGrade) int { // in the order of the test's own findings
 		for i, f := range r.Findings {

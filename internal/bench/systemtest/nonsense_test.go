@@ -13,6 +13,7 @@ import (
 	"maelraft/internal/bench/check"
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/cluster/protocol"
+	"maelraft/internal/bench/evidence"
 	"maelraft/internal/bench/history"
 	"maelraft/internal/bench/judge"
 	"maelraft/internal/bench/options"
@@ -70,7 +71,8 @@ func (reword rewording) reading(r checker.Reading) checker.Reading {
 	r.Doubts, r.Anomalies = reword.lines(r.Doubts), slices.Clone(r.Anomalies)
 	for i := range r.Anomalies {
 		a := &r.Anomalies[i]
-		a.Story, a.Captions = reword.lines(a.Story), reword.lines(a.Captions)
+		a.Story = evidence.Remarks(reword.lines(a.Story.Strings())...)
+		a.Captions = reword.lines(a.Captions)
 		reword.replace(&a.Meaning)
 	}
 	return r

@@ -38,7 +38,7 @@ func advice(r checker.Result, quirks bool, tool string) string {
 func kindText(f summary.Kind) string {
 	b := &strings.Builder{}
 	printable.Fprintf(b, "    %s, %s: %s\n", f.Name, f.Times, f.Meaning)
-	for _, step := range f.Story {
+	for _, step := range f.Story.Strings() {
 		printable.Fprintf(b, "      %s\n", step)
 	}
 	if f.Table == nil {

@@ -159,7 +159,7 @@ func (c *Cluster) checkHistory(r *Result) {
 	isProven := func(a checker.Anomaly) bool { return !a.Undecided }
 	a := first.Anomalies[slices.IndexFunc(first.Anomalies, isProven)]
 	r.Findings = append(r.Findings, Finding{
-		Rule: a.Name, Text: strings.TrimSpace(a.Meaning), After: after, Proof: a.Story,
+		Rule: a.Name, Text: strings.TrimSpace(a.Meaning), After: after, Proof: a.Story.Strings(),
 	})
 }
 

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"maelraft/internal/bench/checker"
+	"maelraft/internal/bench/evidence"
 	"maelraft/internal/bench/history"
 )
 
@@ -139,7 +140,7 @@ func (s *strict) checkEnd() {
 	if reads := s.disagreeing(possible); differ(reads) {
 		a := checker.Anomaly{Name: Disagree, Ops: history.Ops(reads)}
 		for _, r := range reads {
-			a.Story = append(a.Story, fmt.Sprintf("%s ends with %d", r.Node, r.Value))
+			a.Story = append(a.Story, evidence.Remarkf("%s ends with %d", r.Node, r.Value))
 		}
 		s.found.Add(a)
 	}
@@ -203,7 +204,7 @@ func (s *strict) checkSum(r Read, possible sums) {
 		story[0] = fmt.Sprintf("%s ends with %d, which is %d too low",
 			r.Node, r.Value, nearest-r.Value)
 	}
-	s.found.Add(checker.Anomaly{Name: name, Story: story, Ops: []*history.Op{r.Op}})
+	s.found.Add(checker.Anomaly{Name: name, Story: evidence.Remarks(story...), Ops: []*history.Op{r.Op}})
 }
 
 // checkBounds requires that each read lies between the sum of the negative deltas and the sum of
@@ -297,11 +298,11 @@ func (s *strict) reportDropped(earlier, final Read, total int, bound string) {
 	s.found.Add(checker.Anomaly{
 		Name: name, Ops: []*history.Op{earlier.Op, final.Op},
 		Meaning: "The final value lacks an add that an earlier read included.",
-		Story: []string{
+		Story: evidence.Remarks(
 			fmt.Sprintf("%s returned %d at %v, which needs %d from unacknowledged adds",
 				earlier.Node, earlier.Value, ms(earlier.Returned), total),
 			fmt.Sprintf("%s ends with %d instead of %s", final.Node, final.Value, bound),
-		},
+		),
 	})
 }
 

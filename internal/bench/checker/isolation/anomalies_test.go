@@ -194,7 +194,7 @@ func TestAnomalies(t *testing.T) {
 				}
 				for _, a := range got.Anomalies {
 					if !wanted(a.Name) {
-						t.Errorf("%s: %s, too: %s", model, a.Name, strings.Join(a.Story, "\n"))
+						t.Errorf("%s: %s, too: %s", model, a.Name, strings.Join(a.Story.Strings(), "\n"))
 					}
 				}
 			}
@@ -211,7 +211,7 @@ func TestDescriptionsOmitOtherKeys(t *testing.T) {
 	} {
 		found := isolation.Checker{Models: []isolation.Model{isolation.StrictSerializable}}.Check(history)
 		for _, a := range found.Anomalies {
-			told := strings.Join(a.Story, "\n") + strings.Join(a.Captions, "\n")
+			told := strings.Join(a.Story.Strings(), "\n") + strings.Join(a.Captions, "\n")
 			if len(a.Ops) < 2 || strings.Contains(told, "r 7") || !strings.Contains(told, "...") {
 				t.Errorf("%s, %s: %s", name, a.Name, told)
 			}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"maelraft/internal/bench/checker"
+	"maelraft/internal/bench/evidence"
 )
 
 // report adds an anomaly if a model forbids it.
@@ -22,7 +23,7 @@ func (a *analysis) add(name string, by []int32, format string, args ...any) {
 	found := checker.Anomaly{Name: name}
 	if a.found.Counts[name] < checker.MaxExamples {
 		a.introduce(&found, by, a.shared(by))
-		found.Story = append(found.Story, fmt.Sprintf(format, args...))
+		found.Story = append(found.Story, evidence.Remarkf(format, args...))
 	}
 	a.found.Add(found)
 }
@@ -57,7 +58,7 @@ func (a *analysis) introduce(found *checker.Anomaly, by []int32, keys map[int]bo
 		did := t.describe(keys)
 		found.Ops = append(found.Ops, t.Op)
 		found.Captions = append(found.Captions, fmt.Sprintf("T%d: %s", i+1, did))
-		found.Story = append(found.Story, fmt.Sprintf("T%d is [%s] at %s, %v to %v",
+		found.Story = append(found.Story, evidence.Remarkf("T%d is [%s] at %s, %v to %v",
 			i+1, did, t.Node, t.Invoked.Time.Round(precision), t.Returned.Time.Round(precision)))
 	}
 }
@@ -101,7 +102,7 @@ func (a *analysis) explain(found *checker.Anomaly, edges []edge) {
 			why = a.describeInferred(e, number)
 		}
 		found.Arrows = append(found.Arrows, checker.Arrow{From: m - 1, To: n - 1, Label: label})
-		found.Story = append(found.Story, fmt.Sprintf("T%d came before T%d: %s", m, n, why))
+		found.Story = append(found.Story, evidence.Remarkf("T%d came before T%d: %s", m, n, why))
 	}
 }
 

@@ -28,7 +28,7 @@ func check(model isolation.Model, all transactions) checker.Reading {
 
 // steps returns the lines of an explanation that order two transactions.
 func steps(a checker.Anomaly) string {
-	return strings.Join(a.Story[len(a.Ops):], "\n")
+	return strings.Join(a.Story.Strings()[len(a.Ops):], "\n")
 }
 
 // inferences holds histories that violate a model only by an inferred order of two writes.

@@ -13,6 +13,7 @@ import (
 	"slices"
 
 	"maelraft/internal/bench/checker"
+	"maelraft/internal/bench/evidence"
 	"maelraft/internal/bench/history"
 )
 
@@ -113,7 +114,7 @@ func (a *analysis) reportEmpty(why string) {
 		return
 	}
 	a.found.Add(checker.Anomaly{
-		Name: EmptyGraph, Story: []string{why},
+		Name: EmptyGraph, Story: evidence.Remarks(why),
 		Meaning: "Maelstrom rejects a history of registers in which it finds no dependency " +
 			"between transactions.",
 	})

@@ -285,7 +285,7 @@ func judgeStores(t *testing.T, model, next isolation.Model, registers bool, shar
 		c := isolation.Checker{Models: []isolation.Model{model}, Last: last}
 		if got := c.Check(all); model != "" && got.Verdict != checker.Valid {
 			a := got.Anomalies[0]
-			t.Fatalf("seed %d: %s\n%s", seed, a.Name, strings.Join(a.Story, "\n"))
+			t.Fatalf("seed %d: %s\n%s", seed, a.Name, strings.Join(a.Story.Strings(), "\n"))
 		}
 		c.Models[0] = next
 		got := c.Check(all)

@@ -69,7 +69,7 @@ func TestAnomaliesOfVisibility(t *testing.T) {
 		if got.Counts[test.want] != 1 || len(got.Counts) != 1 {
 			t.Fatalf("%s: %v", test.want, got.Counts)
 		}
-		if story := strings.Join(got.Anomalies[0].Story, "\n"); !strings.Contains(story, test.story) {
+		if story := strings.Join(got.Anomalies[0].Story.Strings(), "\n"); !strings.Contains(story, test.story) {
 			t.Errorf("%s:\n%s", test.want, story)
 		}
 		if arrows := got.Anomalies[0].Arrows; len(arrows) > len(test.transactions) {

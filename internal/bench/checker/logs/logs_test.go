@@ -464,7 +464,7 @@ func TestTableQuotesLogAndPolls(t *testing.T) {
 	}
 	s.ok(3, assign).ok(3, poll("0a 1b 2c 3d 4e 6g"))
 	found := logs.Check(*s).Strict.Anomalies[0]
-	if story := found.Story[0]; story != "n1 skipped offset 5 of key k and returned 6" {
+	if story := found.Story.Strings()[0]; story != "n1 skipped offset 5 of key k and returned 6" {
 		t.Error(story)
 	}
 	var lines []string

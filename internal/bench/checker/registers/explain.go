@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"maelraft/internal/bench/checker"
+	"maelraft/internal/bench/evidence"
 	"maelraft/internal/bench/history"
 )
 
@@ -75,25 +76,25 @@ func (v *violation) explain(key int, ops []*Access, q *quota) checker.Anomaly {
 		unlisted = len(p.unknown)
 	}
 	found := checker.Anomaly{
-		Name: v.name(), Story: []string{heading}, Page: p.draw(),
+		Name: v.name(), Story: evidence.Remarks(heading), Page: p.draw(),
 	}
 	for _, o := range lastOps(shown, maxDrawn, v.culprit) {
 		found.Ops = append(found.Ops, o.Op)
 	}
 	if left := len(shown) - explainLines; left > 0 {
-		found.Story = append(found.Story, fmt.Sprintf("(%d earlier operations)", left))
+		found.Story = append(found.Story, evidence.Remarkf("(%d earlier operations)", left))
 	}
 	for _, o := range lastOps(shown, explainLines, v.culprit) {
-		found.Story = append(found.Story, formatAccess(o))
+		found.Story = append(found.Story, evidence.Remarks(formatAccess(o))...)
 	}
 	if unlisted > 0 {
-		found.Story = append(found.Story, fmt.Sprintf(
+		found.Story = append(found.Story, evidence.Remarkf(
 			"(and %d that may take effect at any time: unknown, or partly outside)", unlisted))
 	}
 	if v.wrongCode {
 		conclusion = dueCode(v.culprit)
 	}
-	found.Story = append(found.Story, conclusion)
+	found.Story = append(found.Story, evidence.Remarks(conclusion)...)
 	return found
 }
 

@@ -166,7 +166,7 @@ func TestLongKeyIsSearchedInWindows(t *testing.T) {
 	if v == nil || v.culprit != ops[i] {
 		t.Fatalf("%+v, but operation %d is wrong", v, i)
 	}
-	text := strings.Join(v.explain(0, ops, plenty()).Story, "\n")
+	text := strings.Join(v.explain(0, ops, plenty()).Story.Strings(), "\n")
 	if !strings.Contains(text, "read 9: ok") || !strings.Contains(text, "whatever its value was") {
 		t.Error(text)
 	}
@@ -241,7 +241,7 @@ func TestUnknownVerdictNamesCauseAndRemedy(t *testing.T) {
 		if r.Verdict != checker.Unknown {
 			t.Fatal(r)
 		}
-		got := r.Anomalies[0].Story[0]
+		got := r.Anomalies[0].Story.Strings()[0]
 		if !strings.Contains(got, "limit of steps") || !strings.Contains(got, want) {
 			t.Errorf("%s: %s", text, got)
 		}
@@ -258,16 +258,16 @@ func TestExplanationIsShort(t *testing.T) {
 		text += fmt.Sprintf(";A write %d;A ok;B read;B ok %d", i%5, i%5)
 	}
 	e := check(script(t, text+";"+flipFlop+";A write 2;A ok")).Strict.Anomalies[0]
-	if len(e.Story) != 5 || !strings.Contains(e.Story[1], "read 2: ok") ||
-		!strings.Contains(e.Story[4], `explains "read 1: ok"`) {
-		t.Errorf("%q", e.Story)
+	if len(e.Story.Strings()) != 5 || !strings.Contains(e.Story.Strings()[1], "read 2: ok") ||
+		!strings.Contains(e.Story.Strings()[4], `explains "read 1: ok"`) {
+		t.Errorf("%q", e.Story.Strings())
 	}
 	if !strings.Contains(e.Page, "read 2: ok") || len(e.Ops) != 2 {
 		t.Errorf("%d operations, and a page of %d bytes", len(e.Ops), len(e.Page))
 	}
 	first := check(script(t, "A cas [1,1];A 22")).Strict.Anomalies[0]
-	if !strings.Contains(first.Story[0], "from its first operation on") {
-		t.Errorf("%q", first.Story)
+	if !strings.Contains(first.Story.Strings()[0], "from its first operation on") {
+		t.Errorf("%q", first.Story.Strings())
 	}
 }
 
@@ -280,8 +280,8 @@ func TestExampleShowsCulpritWithoutSteps(t *testing.T) {
 	v := checkKey(ops, strict, plenty()).violation
 	e := v.explain(0, ops, &quota{})
 	if v.culprit != ops[3] || e.Ops[len(e.Ops)-1] != ops[3].Op ||
-		!slices.Contains(e.Story, formatAccess(ops[3])) {
-		t.Errorf("%q", e.Story)
+		!slices.Contains(e.Story.Strings(), formatAccess(ops[3])) {
+		t.Errorf("%q", e.Story.Strings())
 	}
 }
 
@@ -311,8 +311,8 @@ func TestDirectProofs(t *testing.T) {
 		r := checkKeys(map[int][]*Access{0: script(t, c.history)}, strict, &quota{})
 		e := r.Anomalies[0]
 		if e.Name != NotLinearizable || len(e.Ops) != c.shown ||
-			!strings.Contains(e.Story[len(e.Story)-1], c.reason) {
-			t.Errorf("%s: %s %q", c.history, e.Name, e.Story)
+			!strings.Contains(e.Story.Strings()[len(e.Story.Strings())-1], c.reason) {
+			t.Errorf("%s: %s %q", c.history, e.Name, e.Story.Strings())
 		}
 	}
 }
@@ -357,9 +357,9 @@ func TestStoryFitsTerminalAndEndsWithCulprit(t *testing.T) {
 		}
 		e := v.explain(0, ops, plenty())
 		if e.Ops[len(e.Ops)-1] != v.culprit.Op {
-			t.Errorf("seed %d: the culprit is not last: %q", seed, e.Story)
+			t.Errorf("seed %d: the culprit is not last: %q", seed, e.Story.Strings())
 		}
-		for _, line := range e.Story {
+		for _, line := range e.Story.Strings() {
 			if len(line) > width {
 				t.Errorf("seed %d: %d columns: %s", seed, len(line), line)
 			}
@@ -386,8 +386,8 @@ func TestWrongErrorCodeIsCalledThat(t *testing.T) {
 			t.Fatalf("%s: %+v", c.history, r)
 		}
 		e := r.Strict.Anomalies[0]
-		if e.Name != c.name || !strings.Contains(e.Story[len(e.Story)-1], c.text) {
-			t.Errorf("%s: %s %q", c.history, e.Name, e.Story)
+		if e.Name != c.name || !strings.Contains(e.Story.Strings()[len(e.Story.Strings())-1], c.text) {
+			t.Errorf("%s: %s %q", c.history, e.Name, e.Story.Strings())
 		}
 	}
 }

@@ -75,7 +75,7 @@ func TestViolationPrecedesUndecidedKeys(t *testing.T) {
 	if got := r.Kinds(); !slices.Equal(got, []string{NotLinearizable, Undecided}) {
 		t.Fatal(got)
 	}
-	if story := r.Anomalies[1].Story[0]; strings.HasSuffix(story, ".") {
+	if story := r.Anomalies[1].Story.Strings()[0]; strings.HasSuffix(story, ".") {
 		t.Errorf("the reason adds its own full stop to %q", story)
 	}
 }

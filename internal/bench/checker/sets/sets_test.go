@@ -196,7 +196,7 @@ func TestStrictRules(t *testing.T) {
 		r := sets.Check(&p.h, "element", p.adds, p.reads).Strict
 		var got []string
 		for _, a := range r.Anomalies {
-			got = append(got, fmt.Sprint(a.Name, " ", a.Story))
+			got = append(got, fmt.Sprint(a.Name, " ", a.Story.Strings()))
 		}
 		if strings.Join(got, "; ") != test.want || (r.Verdict == checker.Valid) != (test.want == "") {
 			t.Errorf("%s: %s, %s; want %s", test.name, r.Verdict, strings.Join(got, "; "), test.want)
@@ -285,7 +285,7 @@ func TestStoryOfLoss(t *testing.T) {
 			{Op: op("n0", history.Final, history.OK, 22, 23), Set: test.own},
 		}).Strict
 		i := slices.IndexFunc(r.Anomalies, func(a checker.Anomaly) bool { return a.Name == sets.Lost })
-		if i < 0 || r.Anomalies[i].Story[1] != test.want {
+		if i < 0 || r.Anomalies[i].Story.Strings()[1] != test.want {
 			t.Errorf("%+v: %+v", test, r.Anomalies)
 		}
 	}
@@ -362,7 +362,7 @@ func TestFaultFreeLossIsReportedFirst(t *testing.T) {
 		t.Fatalf("%+v", r)
 	}
 	for i, want := range []string{"element 20 at 41ms", "element 0 at 1ms"} {
-		if a := r.Anomalies[i]; !strings.HasSuffix(a.Story[0], want) ||
+		if a := r.Anomalies[i]; !strings.HasSuffix(a.Story.Strings()[0], want) ||
 			!strings.Contains(want, "element "+a.Table.Head[1]+" ") {
 			t.Errorf("%d: %+v", i, a)
 		}

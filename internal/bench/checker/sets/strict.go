@@ -8,6 +8,7 @@ import (
 
 	"maelraft/internal/base/printable"
 	"maelraft/internal/bench/checker"
+	"maelraft/internal/bench/evidence"
 	"maelraft/internal/bench/history"
 )
 
@@ -112,8 +113,8 @@ func (s *strict) checkRead(r Read, given history.Ranges, old *reported) {
 		s.found.Add(checker.Anomaly{
 			Name: Phantom, Ops: []*history.Op{r.Op},
 			Meaning: "A read returned a non-integer, but clients add only integers.",
-			Story: []string{fmt.Sprintf("%s returns %s%s",
-				r.Node, r.Foreign[0], s.asText(r.Foreign[0]))},
+			Story: evidence.Remarks(fmt.Sprintf("%s returns %s%s",
+				r.Node, r.Foreign[0], s.asText(r.Foreign[0]))),
 		})
 	}
 	phantoms, duplicates := r.Elements.Minus(given).Minus(old.phantoms), r.Twice.Minus(old.duplicates)
@@ -121,8 +122,8 @@ func (s *strict) checkRead(r Read, given history.Ranges, old *reported) {
 	s.report(Duplicate, duplicates, func(e int) checker.Anomaly {
 		return checker.Anomaly{
 			Ops: []*history.Op{r.Op},
-			Story: []string{fmt.Sprintf("%s returns %s %d more than once at %v",
-				r.Node, s.noun, e, ms(r.Returned))},
+			Story: evidence.Remarks(fmt.Sprintf("%s returns %s %d more than once at %v",
+				r.Node, s.noun, e, ms(r.Returned))),
 		}
 	})
 	old.phantoms.Add(phantoms)
@@ -146,17 +147,17 @@ func (s *strict) phantom(r Read, element int) checker.Anomaly {
 		switch {
 		case a.Element != element:
 		case a.Outcome == history.Fail && a.Invoked.Index < r.Returned.Index:
-			return checker.Anomaly{Ops: []*history.Op{a.Op, r.Op}, Story: []string{fmt.Sprintf(
+			return checker.Anomaly{Ops: []*history.Op{a.Op, r.Op}, Story: evidence.Remarks(fmt.Sprintf(
 				"%s rejected %s %d at %v (%v), but %s returns it",
-				a.Node, s.noun, element, ms(a.Returned), a.Code, r.Node)}}
+				a.Node, s.noun, element, ms(a.Returned), a.Code, r.Node))}
 		case a.Invoked.Index > r.Returned.Index:
-			return checker.Anomaly{Ops: []*history.Op{r.Op, a.Op}, Story: []string{fmt.Sprintf(
+			return checker.Anomaly{Ops: []*history.Op{r.Op, a.Op}, Story: evidence.Remarks(fmt.Sprintf(
 				"%s returns %s %d at %v, but no client added it until %v",
-				r.Node, s.noun, element, ms(r.Returned), ms(a.Invoked))}}
+				r.Node, s.noun, element, ms(r.Returned), ms(a.Invoked)))}
 		}
 	}
-	return checker.Anomaly{Ops: []*history.Op{r.Op}, Story: []string{fmt.Sprintf(
-		"%s returns %s %d, which no client added", r.Node, s.noun, element)}}
+	return checker.Anomaly{Ops: []*history.Op{r.Op}, Story: evidence.Remarks(fmt.Sprintf(
+		"%s returns %s %d, which no client added", r.Node, s.noun, element))}
 }
 
 // checkMonotonic requires that each read of one run of a node includes all elements of its
@@ -174,9 +175,9 @@ func (s *strict) checkMonotonic(reads []Read) {
 				func(r Read) bool { return r.Elements.Has(e) })]
 			return checker.Anomaly{
 				Ops: []*history.Op{earlier.Op, r.Op},
-				Story: []string{fmt.Sprintf(
+				Story: evidence.Remarks(fmt.Sprintf(
 					"%s has %s %d at %v, but no longer at %v",
-					r.Node, s.noun, e, ms(earlier.Returned), ms(r.Invoked))},
+					r.Node, s.noun, e, ms(earlier.Returned), ms(r.Invoked))),
 			}
 		})
 		had = had.Minus(gone)
@@ -342,16 +343,16 @@ func (s *strict) lost(element int, last []Read) checker.Anomaly {
 			a.Ops = append(a.Ops, r.Op)
 		}
 	}
-	a.Story = []string{s.describeAdd(add, lacking)}
+	a.Story = evidence.Remarks(s.describeAdd(add, lacking))
 	if s.onlyRead.Has(element) {
 		a.Meaning = onlyReadMeaning
-		a.Story = append(a.Story, fmt.Sprintf("%s did not acknowledge it, but %s returned it in "+
+		a.Story = append(a.Story, evidence.Remarkf("%s did not acknowledge it, but %s returned it in "+
 			"a read at %v", add.Node, s.firstRead[element].Node, ms(add.known)))
 	}
 	for _, kill := range s.Kills(add.Node) {
 		if kill.Index > add.known.Index && len(lacking) == len(last) {
-			a.Story = append(a.Story, fmt.Sprintf("%s was killed at %v", add.Node, ms(kill)),
-				"no node had it at the end")
+			a.Story = append(a.Story, evidence.Remarks(fmt.Sprintf("%s was killed at %v", add.Node, ms(kill)),
+				"no node had it at the end")...)
 			return a
 		}
 	}
@@ -383,10 +384,10 @@ func describeMissing(a *checker.Anomaly, lacking, forgetful []string) {
 		func(node string) bool { return slices.Contains(forgetful, node) })
 	if len(forgetful) > 0 {
 		a.Story = append(a.Story,
-			printable.List(forgetful)+" had it earlier, but not in the final read")
+			evidence.Remarks(printable.List(forgetful)+" had it earlier, but not in the final read")...)
 	}
 	if len(without) > 0 {
-		a.Story = append(a.Story, printable.List(without)+" did not have it at the end")
+		a.Story = append(a.Story, evidence.Remarks(printable.List(without)+" did not have it at the end")...)
 	}
 }
 

@@ -7,13 +7,14 @@ import (
 
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/cluster/protocol"
+	"maelraft/internal/bench/evidence"
 	"maelraft/internal/bench/figures"
 	"maelraft/internal/bench/result"
 	"maelraft/internal/bench/result/subject"
 )
 
-// evidence returns the result of a test that has all that a stage needs.
-func evidence(s Stage) result.Result {
+// passing returns the result of a test that has all that a stage needs.
+func passing(s Stage) result.Result {
 	r := result.Result{Verdict: checker.Valid, Raft: &result.Raft{Messages: 100}}
 	for _, name := range slices.Concat(s.Rules, s.inherited()) {
 		r.Raft.Rules = append(r.Raft.Rules, result.RaftRule{Name: name, Checked: true})
@@ -96,7 +97,7 @@ func TestStagePassesOnlyOnEvidence(t *testing.T) {
 		}, "it asked lin-kv"},
 	} {
 		s := Find(c.stage)[0]
-		r := evidence(s)
+		r := passing(s)
 		if g := gradeBoth(s, r); !g.Passed() || len(s.Hints(g, r)) > 0 {
 			t.Fatalf("%s is not passed with all evidence: %+v", c.stage, g)
 		}
@@ -122,7 +123,7 @@ func gradeBoth(s Stage, r result.Result) (g Checks) {
 func TestSkippedScenario(t *testing.T) {
 	s := Find("raft-safety")[0]
 	for minNodes, want := range map[int]bool{5: true, 0: false} {
-		r := evidence(s)
+		r := passing(s)
 		r.Scenarios[2] = result.Scenario{Name: s.Scenarios[2], Skipped: true, MinNodes: minNodes}
 		if g := gradeBoth(s, r); g.Passed() != want {
 			t.Errorf("%d: %+v", minNodes, g)
@@ -132,7 +133,7 @@ func TestSkippedScenario(t *testing.T) {
 
 func TestRuleOfLaterStageOnlyWarns(t *testing.T) {
 	s := Find("raft-replication")[0]
-	r := evidence(s)
+	r := passing(s)
 	breaks("election-restriction")(&r)
 	g := gradeBoth(s, r)
 	hints := s.Hints(g, r, r)
@@ -164,10 +165,10 @@ func TestEveryStageListsWhatIsNotChecked(t *testing.T) {
 
 func TestInvalidLoadShowsItsAnomaly(t *testing.T) {
 	s := Find("raft-replication")[0]
-	r := evidence(s)
-	a := checker.Anomaly{Name: "nonlinearizable", Story: []string{"cas of key 3"}}
+	r := passing(s)
+	a := checker.Anomaly{Name: "nonlinearizable", Story: evidence.Remarks("cas of key 3")}
 	r.Checked.Strict.Add(a)
-	r.Findings = []result.Finding{{Anomaly: &a, Evidence: a.Story, Advice: "compare"}}
+	r.Findings = []result.Finding{{Anomaly: &a, Evidence: a.Story.Strings(), Advice: "compare"}}
 	g := s.Check(Load, r, nil)
 	if !strings.Contains(g[0].Found, "cas of key 3") || s.Hints(g, r)[0] != "compare" {
 		t.Errorf("%+v", g)

@@ -86,7 +86,7 @@ func TestNoFaultHidesAnother(t *testing.T) {
 	s := Find("raft-safety")[0]
 	for _, test := range s.Tests() {
 		for subset := range 1 << len(faults) {
-			r := evidence(s)
+			r := passing(s)
 			crash = nil
 			for i, f := range faults {
 				if subset&(1<<i) != 0 {
@@ -120,7 +120,7 @@ func TestHintsFollowWhatTheBenchSaw(t *testing.T) {
 		{advice: "answer", hints: []string{"answer"}},
 		{advice: "answer", failure: errors.New("n0 ended")},
 	} {
-		r := evidence(s)
+		r := passing(s)
 		r.Scenarios[0].Reached = false
 		r.Findings = []result.Finding{
 			{Scenario: &r.Scenarios[0], Evidence: []string{"n0 sent nothing"}, Advice: c.advice},
@@ -170,7 +170,7 @@ func TestNoStagePassesWithoutReadableVotes(t *testing.T) {
 			{example, "messages: " + example, hintUnreadable},
 			{"", "rule elected-by-majority: could not be checked: " + why, hintUnchecked},
 		} {
-			r := evidence(s)
+			r := passing(s)
 			others := slices.DeleteFunc(r.Raft.Rules, func(rule result.RaftRule) bool {
 				return rule.Name == unchecked.Name
 			})

@@ -28,7 +28,7 @@ func TestSearchFollowsAWaitInVainButNoFinding(t *testing.T) {
 		"no Raft":     {func(r *result.Result) { r.Raft = nil }, false},
 	} {
 		s := Find("raft-replication")[0]
-		r := evidence(s)
+		r := passing(s)
 		c.change(&r)
 		if g := gradeBoth(s, r); g.NeedsSearch() != c.want {
 			t.Errorf("%s: want %v for %+v", name, c.want, g)

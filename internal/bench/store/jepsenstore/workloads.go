@@ -63,7 +63,7 @@ func (f findings) examples(name string) (all list) {
 			ops = append(ops, literal(f.format.appendEDN(nil, completion(o))))
 		}
 		all = append(all, table{}.with("type", literal(":"+a.Name)).
-			with("explanation", vector(listOf(a.Story))).with("ops", ops))
+			with("explanation", vector(listOf(a.Story.Strings()))).with("ops", ops))
 	}
 	return all
 }

@@ -10,6 +10,7 @@ import (
 
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/checker/sets"
+	"maelraft/internal/bench/evidence"
 	"maelraft/internal/bench/history"
 	"maelraft/internal/bench/workload"
 )
@@ -148,9 +149,9 @@ func nameNeighbors(h *history.History, anomalies []checker.Anomaly) {
 			continue // the node lacks the message itself, so its links do not matter
 		}
 		a.Story = append(a.Story,
-			fmt.Sprintf("%s has these neighbors (--topology %s): %s",
+			evidence.Remarkf("%s has these neighbors (--topology %s): %s",
 				node, name, strings.Join(links[node], ", ")))
-		anomalies[i].Story = append(a.Story, unusedLinks(h.Nodes, links, talk, a.Ops[1:])...)
+		anomalies[i].Story = append(a.Story, evidence.Remarks(unusedLinks(h.Nodes, links, talk, a.Ops[1:])...)...)
 	}
 }
 

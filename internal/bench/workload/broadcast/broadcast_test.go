@@ -33,7 +33,7 @@ func TestUnusedLinksAreReported(t *testing.T) {
 		}
 		text += fmt.Sprintf(`{"process":"nemesis","type":"info","f":"talk","value":%s}`+"\n", talk)
 		r := benchtest.Read(t, strings.NewReader(text), create)
-		if story := r.Strict.Anomalies[0].Story; story[len(story)-1] != want {
+		if story := r.Strict.Anomalies[0].Story.Strings(); story[len(story)-1] != want {
 			t.Errorf("%s: %q", talk, story)
 		}
 	}

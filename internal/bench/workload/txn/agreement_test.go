@@ -33,7 +33,7 @@ func compareWithOracle(t *testing.T, name string, registers bool) {
 			t.Fatalf("%s: %v\n%v", model, r.Strict.Doubts, s)
 		}
 		for _, a := range r.Strict.Anomalies {
-			if story := strings.Join(a.Story, "\n"); strings.Contains(story, "T0") {
+			if story := strings.Join(a.Story.Strings(), "\n"); strings.Contains(story, "T0") {
 				t.Fatalf("%s: the explanation cites a transaction that it lacks:\n%s", model, story)
 			}
 		}

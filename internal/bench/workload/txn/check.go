@@ -7,6 +7,7 @@ import (
 
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/checker/isolation"
+	"maelraft/internal/bench/evidence"
 	"maelraft/internal/bench/history"
 	"maelraft/internal/bench/workload"
 )
@@ -63,7 +64,7 @@ func requireCommit(r *checker.Reading, load []isolation.Transaction) {
 	r.Add(checker.Anomaly{
 		Name: isolation.EmptyGraph, Ops: []*history.Op{load[0].Op},
 		Meaning: "No transaction committed before the final reads.",
-		Story:   []string{workload.Trouble(load[0].Op)},
+		Story:   evidence.Remarks(workload.Trouble(load[0].Op)),
 	})
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/checker/isolation"
+	"maelraft/internal/bench/evidence"
 	"maelraft/internal/bench/history"
 )
 
@@ -128,10 +129,10 @@ func compare(r *checker.Reading, key int, ends []finalRead) {
 					fmt.Sprintf("key %d is %s", key, one),
 					fmt.Sprintf("key %d is %s", key, two),
 				},
-				Story: []string{
+				Story: evidence.Remarks(
 					fmt.Sprintf("at the end, key %d is %s at %s and %s at %s",
 						key, one, other.op.Node, two, e.op.Node),
-				},
+				),
 			})
 			return
 		}
@@ -228,21 +229,21 @@ func reportMissing(
 	}
 	switch {
 	case writer.Outcome == history.OK:
-		a.Story = []string{fmt.Sprintf(
+		a.Story = evidence.Remarks(fmt.Sprintf(
 			"%s acknowledged the write of %d to key %d, but no node has it at the end",
-			writer.Node, p.value, p.key)}
+			writer.Node, p.value, p.key))
 	case writer.Outcome == history.Fail || reader == nil:
 		return
 	case readers[p] == nil:
 		a.Ops = append(a.Ops, reader)
 		a.Meaning = "A transaction read a write, but no node has all writes of its transaction."
-		a.Story = []string{fmt.Sprintf("%s returned another write of the transaction that wrote "+
-			"%d to key %d, but no node has this one at the end", reader.Node, p.value, p.key)}
+		a.Story = evidence.Remarks(fmt.Sprintf("%s returned another write of the transaction that wrote "+
+			"%d to key %d, but no node has this one at the end", reader.Node, p.value, p.key))
 	default:
 		a.Ops = append(a.Ops, reader)
 		a.Meaning = "A transaction read a write, but no node has it at the end."
-		a.Story = []string{fmt.Sprintf("%s returned %d in key %d, but no node has it at the end",
-			reader.Node, p.value, p.key)}
+		a.Story = evidence.Remarks(fmt.Sprintf("%s returned %d in key %d, but no node has it at the end",
+			reader.Node, p.value, p.key))
 	}
 	r.Add(a)
 }

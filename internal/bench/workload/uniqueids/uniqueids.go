@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"maelraft/internal/bench/checker"
+	"maelraft/internal/bench/evidence"
 	"maelraft/internal/bench/history"
 	"maelraft/internal/bench/workload"
 )
@@ -104,7 +105,7 @@ func findDuplicates(h *history.History, ops []*history.Op, ids []string) checker
 		if same := byID[id]; len(same) > 1 && same[0] == ops[i] {
 			a := checker.Anomaly{Name: Duplicate, Ops: same}
 			if len(r.Anomalies) < checker.MaxExamples { // the others are only counted
-				a.Story = describe(h, id, same)
+				a.Story = evidence.Remarks(describe(h, id, same)...)
 			}
 			r.Add(a)
 		}

@@ -59,7 +59,7 @@ func TestDuplicateNamesAKillBetweenItsRequests(t *testing.T) {
 		for _, event := range events {
 			file += lines[event] + "\n"
 		}
-		story := benchtest.Read(t, strings.NewReader(file), create).Strict.Anomalies[0].Story
+		story := benchtest.Read(t, strings.NewReader(file), create).Strict.Anomalies[0].Story.Strings()
 		if strings.HasSuffix(story[1], "after it had been killed") != want {
 			t.Errorf("%s: %q", events, story)
 		}
