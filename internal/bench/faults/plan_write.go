@@ -42,9 +42,10 @@ func (e *episode) text(nodes []string) string {
 		return "# " + l.String() + "  (it lasted no time)"
 	case e.Kind == kindBridge || e.Kind == kindMajoritiesRing:
 		return l.String() + "  # " + strings.TrimPrefix(e.Kind, "majorities-")
-	case e.aimed && e.leader == "" && len(nodes) > 1:
+	case !e.aimed:
+	case e.leader == "" && len(nodes) > 1:
 		return l.String() + "  # instead of the leader, which was unknown"
-	case e.aimed && e.leader != "" && !slices.Contains(nodes, faultplan.Leader):
+	case e.leader != "" && !slices.Contains(nodes, faultplan.Leader):
 		l.Targets = only(faultplan.Leader)
 		return l.String() + "  # " + e.leader
 	}

@@ -142,7 +142,7 @@ func TestUnreadableMessagesBlockWithoutBlame(t *testing.T) {
 		},
 		func(r *result.Result) { r.Raft.Rules[0].Checked, r.Raft.Unreadable = false, message },
 	} {
-		r := evidence(Stages[0])
+		r := passing(Stages[0])
 		mark(&r)
 		alone := Stages[0].Check(Scenarios, r, nil)
 		if !alone.Blocks() || !slices.Equal(Stages[0].Hints(alone, r), []string{hintUnreadable}) {

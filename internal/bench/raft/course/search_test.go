@@ -38,7 +38,7 @@ func TestSearchFollowsAWaitInVainButNoFinding(t *testing.T) {
 
 func TestFindingReplacesTheGuesses(t *testing.T) {
 	t.Parallel()
-	r := evidence(Stages[0])
+	r := passing(Stages[0])
 	r.Scenarios, r.Stalls = nil, []string{"n0 left input unread"}
 	r.Raft.Rules = nil
 	checks := append(gradeBoth(Stages[0], r), SearchFinding("story", "advice"))
