@@ -14,6 +14,7 @@ import (
 	"maelraft/internal/base/datadir"
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/cluster/network"
+	"maelraft/internal/bench/evidence"
 	"maelraft/internal/bench/faults"
 	"maelraft/internal/bench/history"
 	"maelraft/internal/bench/raft/course"
@@ -116,7 +117,9 @@ func (s *Source) checkRaft(h *history.History) (*raftcheck.Result, error) {
 // verdict. The test had the messages and the nodes' logs, so only its finding can have advice.
 func (r *storedRun) explained(f result.Finding) result.Finding {
 	if len(r.findings) > 0 && r.findings[0].Verdict == f.Verdict {
-		return r.findings[0]
+		stored := r.findings[0]
+		stored.Evidence = evidence.Recall(stored.Evidence.Strings(), f.Evidence)
+		return stored
 	}
 	return f
 }

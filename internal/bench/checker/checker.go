@@ -229,6 +229,15 @@ func (a Anomaly) Offenders() []*history.Op {
 	return a.Blamed
 }
 
+// Evidence returns the story, in which the lines of the blamed operations are marked.
+func (a Anomaly) Evidence() evidence.Lines {
+	lines := slices.Clone(a.Story)
+	for i, l := range lines {
+		lines[i].Wrong = l.Op != nil && slices.Contains(a.Blamed, l.Op)
+	}
+	return lines
+}
+
 // Arrow points from one operation of an anomaly to another that must be ordered after it.
 type Arrow struct {
 	From  int    `json:"from"` // indexes into Ops

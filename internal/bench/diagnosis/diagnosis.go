@@ -8,6 +8,7 @@ import (
 
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/checker/isolation"
+	"maelraft/internal/bench/evidence"
 	"maelraft/internal/bench/history"
 	"maelraft/internal/bench/raft/raftmsg"
 	"maelraft/internal/bench/result"
@@ -70,9 +71,10 @@ type rule func(*run, result.Finding) explanation
 
 // explanation is what a rule has found.
 type explanation struct {
-	text     string   // replaces the finding's Text, or is ""
-	evidence []string // is added to the finding's Evidence
-	advice   string   // the cause and the remedy, or "" if the evidence does not decide
+	text     string    // replaces the finding's Text, or is ""
+	evidence []string  // is added to the finding's Evidence
+	cited    exception // precedes the evidence, if it exists
+	advice   string    // the cause and the remedy, or "" if the evidence does not decide
 	// kill is the one to name if there are several, or nil; see killSentence.
 	kill *history.Moment
 	// leads reports that the finding explains the others, even if there is no advice.
@@ -80,6 +82,15 @@ type explanation struct {
 	// atAnySpeed reports that slowness cannot produce the evidence, and that more time would not
 	// have mended the finding. Only such advice is given on a busy machine.
 	atAnySpeed bool
+}
+
+// lines returns the evidence of an explanation, without what some messages show already.
+func (e explanation) lines(messages evidence.Lines) (all evidence.Lines) {
+	if e.cited.exists() {
+		all = append(all, e.cited.cite())
+	}
+	isNew := func(line string) bool { return !slices.Contains(messages.Strings(), line) }
+	return append(all, evidence.Remarks(where(e.evidence, isNew)...)...)
 }
 
 // Explain adds evidence and advice to the findings of a result that has been concluded, and moves
@@ -155,7 +166,7 @@ func (r *run) apply(f result.Finding) (found explanation, by int) {
 			return e, i
 		}
 		if len(found.evidence) == 0 {
-			found = explanation{evidence: e.evidence, kill: cmp.Or(e.kill, found.kill)}
+			found = explanation{evidence: e.evidence, cited: e.cited, kill: cmp.Or(e.kill, found.kill)}
 		}
 	}
 	return found, len(rules)
@@ -170,14 +181,13 @@ const shortStory = 4
 func (r *run) amend(f *result.Finding, e explanation) {
 	if f.Anomaly != nil {
 		a := r.example(*f)
-		f.Evidence, f.Wrong = a.Story.Strings(), a.Ops
+		f.Evidence, f.Wrong = a.Evidence(), a.Ops
 	}
 	messages := r.transcripts(*f)
-	e.evidence = where(e.evidence, func(line string) bool { return !slices.Contains(messages, line) })
 	if len(f.Evidence) <= shortStory {
-		f.Evidence = slices.Concat(f.Evidence, e.evidence, messages)
+		f.Evidence = slices.Concat(f.Evidence, e.lines(messages), messages)
 	} else {
-		f.Evidence = slices.Concat(e.evidence, f.Evidence, messages)
+		f.Evidence = slices.Concat(e.lines(messages), f.Evidence, messages)
 	}
 	f.Advice = e.advice
 	if f.Anomaly != nil && e.text != "" {
@@ -272,5 +282,5 @@ func showDowngraded(r *result.Result) {
 	if downgraded.Name != "" {
 		seen = downgraded.Name + ": " + seen
 	}
-	r.Findings[0].Evidence = append([]string{seen}, downgraded.Evidence...)
+	r.Findings[0].Evidence = append(evidence.Remarks(seen), downgraded.Evidence...)
 }

@@ -5,9 +5,9 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"maelraft/internal/bench/cluster/stderr"
+	"maelraft/internal/bench/evidence"
 	"maelraft/internal/bench/history"
 	"maelraft/internal/bench/result"
 )
@@ -32,7 +32,9 @@ type exception struct {
 
 func (e exception) exists() bool { return e.Count > 0 }
 
-func (e exception) cite() string { return stderr.Cite(e.node, e.First) }
+func (e exception) cite() evidence.Line {
+	return evidence.Line{Kind: evidence.Exception, Node: e.node, Text: e.First}
+}
 
 func (e exception) log() string { return "node-logs/" + e.node + ".log" }
 
@@ -97,13 +99,14 @@ func (r *run) showException() {
 	}
 	e, suspects := r.exceptionOf(*f)
 	switch {
-	case slices.ContainsFunc(f.Evidence, stderr.IsCitation): // a rule has cited it
+	case f.Evidence.Index(evidence.Exception) >= 0: // a rule has cited it
 	case e.exists():
 		f.Evidence = append(f.Evidence, e.cite())
-	case f.Advice == "", strings.HasPrefix(f.Advice, notRedelivered): // it may have ended retries
+	case f.Advice == "", f.Anomaly != nil && r.result.Faults.Dropped > 0: // it may have ended retries
 		for _, node := range suspects {
 			if e := first(r.unhandled(node)); e.exists() {
-				f.Evidence = append(f.Evidence, e.log()+" has an exception, which may be unrelated")
+				line := evidence.Remarkf("%s has an exception, which may be unrelated", e.log())
+				f.Evidence = append(f.Evidence, line)
 				return
 			}
 		}

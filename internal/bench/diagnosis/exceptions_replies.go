@@ -96,18 +96,12 @@ func (r *run) isSurvived(e exception) bool {
 	})
 }
 
-// firstException returns a line of evidence with the exception that accounts for the first request
-// that a node has not answered, or "".
-func (r *run) firstException(node string) string {
+// hasFirstException reports whether an exception accounts for the first request that a node has not
+// answered.
+func (r *run) hasFirstException(node string) bool {
 	request := find(r.traffic().clientRequests(node, -forever),
 		func(m *message) bool { return m.op != nil && isUnanswered(m) })
-	if request == nil {
-		return ""
-	}
-	if e := r.behindMissingReply(request); e.exists() {
-		return e.cite()
-	}
-	return ""
+	return request != nil && r.behindMissingReply(request).exists()
 }
 
 // handlerFailed explains a timeout at a node that has kept running after an exception.
@@ -125,8 +119,7 @@ func handlerFailed(r *run, op *history.Op) explanation {
 	if agree(cause.Count, unanswered) {
 		failures = cause.Count // the others belong to no request
 	}
-	e := explanation{evidence: []string{
-		cause.cite(),
+	e := explanation{cited: cause, evidence: []string{
 		fmt.Sprintf("%s reported %s, and left %s unanswered", op.Node,
 			printable.Count(failures, "exception", "exceptions"),
 			printable.Count(unanswered, "request", "requests")),

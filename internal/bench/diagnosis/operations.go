@@ -12,17 +12,17 @@ import (
 	"maelraft/internal/bench/checker/registers"
 	"maelraft/internal/bench/checker/sets"
 	"maelraft/internal/bench/cluster/process"
+	"maelraft/internal/bench/evidence"
 	"maelraft/internal/bench/history"
 	"maelraft/internal/bench/result"
 	"maelraft/internal/bench/result/subject"
-	"maelraft/internal/bench/result/transcript"
 	"maelraft/internal/bench/workload/txn"
 )
 
 // This file chooses the operations whose messages a finding shows.
 
 // transcripts returns the messages of a finding's operations as lines of evidence.
-func (r *run) transcripts(f result.Finding) []string {
+func (r *run) transcripts(f result.Finding) evidence.Lines {
 	var requests []*message
 	key := ""
 	if failed := r.failedRequest(f); failed != nil {
@@ -34,11 +34,11 @@ func (r *run) transcripts(f result.Finding) []string {
 			key = placeOf(a).key
 		}
 	}
-	var all []transcript.Transcript
+	var all []evidence.Transcript
 	for _, request := range present(requests...) {
 		all = append(all, r.traffic().transcribe(request, key))
 	}
-	return transcript.Join(all)
+	return evidence.Join(all)
 }
 
 // failedRequest returns the request without a proper reply that a finding is about, or nil.

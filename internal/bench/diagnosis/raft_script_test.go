@@ -163,7 +163,7 @@ func (s *raftScript) explain(t *testing.T, causes ...result.Cause) (evidence, ad
 	Explain(&s.result, ran)
 	var given []string
 	for _, f := range s.result.Findings {
-		evidence += strings.Join(f.Evidence, "\n") + "\n"
+		evidence += strings.Join(f.Evidence.Strings(), "\n") + "\n"
 		if f.Advice != "" {
 			given = append(given, f.Advice)
 		}

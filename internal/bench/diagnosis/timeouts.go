@@ -215,7 +215,7 @@ func (r *run) mayFailOnError(request *message) bool {
 func noReply(r *run, op *history.Op) explanation {
 	request := r.timedOut(op)
 	if request == nil || request.reply != nil || len(r.callsBecauseOf(request)) > 0 ||
-		r.firstException(op.Node) != "" {
+		r.hasFirstException(op.Node) {
 		return explanation{}
 	}
 	t, node, kind := r.traffic(), op.Node, request.kind()

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"maelraft/internal/bench/result/transcript"
+	"maelraft/internal/bench/evidence"
 )
 
 // This file writes the messages of a request as evidence.
@@ -22,7 +22,7 @@ const (
 
 // transcribe returns a client's request, its calls and its reply. If key is not "", it leaves out
 // what is about the request's other keys.
-func (t *traffic) transcribe(request *message, key string) transcript.Transcript {
+func (t *traffic) transcribe(request *message, key string) evidence.Transcript {
 	calls, later := t.callsOf(request), t.callsAfter(request)
 	if key != "" {
 		calls = callsForKey(calls, key, request.subjects())
@@ -33,12 +33,17 @@ func (t *traffic) transcribe(request *message, key string) transcript.Transcript
 	for _, call := range t.promptedBy(request) {
 		isOwn[call] = hasOneClient(call) && !call.mayServePeer && !t.unprompted[call.habit()]
 	}
-	return transcript.Transcript(slices.Concat(
-		[]string{seconds(request.Sent) + "  " + request.route() + request.text(clientPayload, key)},
+	text := request.route() + request.text(clientPayload, key)
+	all := slices.Concat(
+		evidence.Lines{{Kind: evidence.Request, Node: request.Dest, At: request.Sent, Text: text}},
 		fold(calls, isOwn, key),
-		[]string{transcript.Own + t.describeReply(request, key)},
+		evidence.OfKind(evidence.Reply, t.describeReply(request, key)),
 		fold(later, nil, key),
-	)).Excerpt(maxTranscript)
+	)
+	for i := range all {
+		all[i].Op = request.op
+	}
+	return evidence.Transcript(all).Excerpt(maxTranscript)
 }
 
 var quotedNumber = regexp.MustCompile(`"\d+"`)
@@ -69,9 +74,9 @@ func (t *traffic) describeReply(request *message, key string) string {
 	}
 	switch {
 	case reply == nil && t.complete:
-		return transcript.NoReply(request.Dest)
+		return request.Dest + " sent no reply"
 	case reply == nil:
-		return transcript.NoReply(request.Dest) + " in the part of the run that was recorded"
+		return request.Dest + " sent no reply in the part of the run that was recorded"
 	case request.timedOut():
 		return fmt.Sprintf("%s%s (after %s)", reply.route(), reply.text(clientPayload, key),
 			seconds(reply.Sent-request.Sent))
@@ -94,7 +99,7 @@ func withAnswer(call *message, describe func(*message) string) string {
 
 // fold returns a line for each set of equal calls. If these are many, it keeps only the first and
 // the last of those that differ just in their values, as the rounds of a retry loop do.
-func fold(calls []*message, isOwn map[*message]bool, key string) (all []string) {
+func fold(calls []*message, isOwn map[*message]bool, key string) (all evidence.Lines) {
 	shapeOf := func(call *message) string { return withAnswer(call, (*message).shape) }
 	var sets [][]*message
 	index, lastSet, total := map[string]int{}, map[string]int{}, map[string]int{}
@@ -121,11 +126,11 @@ func fold(calls []*message, isOwn map[*message]bool, key string) (all []string) 
 		} else if len(set) > dests {
 			line += fmt.Sprintf(" (%d times)", len(set))
 		}
-		mark := transcript.Unsure
+		kind := evidence.UnsureCall
 		if every(set, func(call *message) bool { return isOwn[call] }) {
-			mark = transcript.Own
+			kind = evidence.Call
 		}
-		all = append(all, mark+line)
+		all = append(all, evidence.Line{Kind: kind, Node: set[0].Src, At: set[0].Sent, Text: line})
 	}
 	return all
 }

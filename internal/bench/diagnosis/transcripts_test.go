@@ -32,7 +32,7 @@ func TestFoldedLineHasOneCount(t *testing.T) {
 	for i := range 20 {
 		calls = append(calls, sentBy("n0", "n1", "a", fmt.Sprintf(`{"v":%d}`, i/2)))
 	}
-	if got := last(fold(calls, nil, "")); got != "  ? n0 -> n1  a: v 9 (and 19 like it)" {
+	if got := last(fold(calls, nil, "").Strings()); got != "  ? n0 -> n1  a: v 9 (and 19 like it)" {
 		t.Error(got)
 	}
 }

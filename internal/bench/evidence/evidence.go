@@ -3,6 +3,7 @@
 package evidence
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -45,6 +46,8 @@ type Line struct {
 	// Node and At say where and when it happened. Node is "" if that is unknown.
 	Node string
 	At   time.Duration
+	// Wrong marks the operation or the message that the finding blames, or one of a pair.
+	Wrong bool
 	// Count is the number of lines that an omission stands for.
 	Count int
 	// Label precedes Text, which then has a node's own words.
@@ -66,7 +69,7 @@ func (l Line) String() string {
 	case Omitted:
 		return fmt.Sprintf("... and %d more", l.Count)
 	case Request:
-		return fmt.Sprintf("%.3f s  %s", l.At.Seconds(), l.Text)
+		return fmt.Sprintf("%.3f s  %s", l.At.Round(time.Millisecond).Seconds(), l.Text)
 	case Call, Reply:
 		return "  | " + l.Text
 	case UnsureCall:
@@ -95,6 +98,12 @@ func (l *Line) UnmarshalText(text []byte) error {
 	return nil
 }
 
+// Quoter is an error whose text ends with some lines of a node's stderr.
+type Quoter interface {
+	error
+	Quoted() Lines
+}
+
 // Lines is the evidence of one finding.
 type Lines []Line
 
@@ -115,6 +124,18 @@ func (all Lines) Strings() (texts []string) {
 		texts = append(texts, l.String())
 	}
 	return texts
+}
+
+// Recall returns a line for each text: the known one that has this text, or else a Remark.
+func Recall(texts []string, known Lines) (all Lines) {
+	byText := map[string]Line{}
+	for _, l := range known {
+		byText[l.String()] = l
+	}
+	for _, text := range texts {
+		all = append(all, cmp.Or(byText[text], Line{Text: text}))
+	}
+	return all
 }
 
 // Index returns that of the first line with one of some kinds, or -1.

@@ -7,6 +7,7 @@ import (
 
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/cluster/process"
+	"maelraft/internal/bench/evidence"
 	"maelraft/internal/bench/result"
 	"maelraft/internal/bench/result/subject"
 )
@@ -35,6 +36,9 @@ func failure(e *Evidence) []cause {
 	c := forBoth(subject.Of(subject.Failure, ""), checker.Unknown, e.Failure.Error())
 	c.Crash = errors.As(e.Failure, new(*process.CrashError))
 	c.rank = rankEnding
+	if quoter, ok := errors.AsType[evidence.Quoter](e.Failure); ok {
+		c.Quoted = quoter.Quoted()
+	}
 	if e.isVoid {
 		c.Subject = voidTest
 	}

@@ -34,7 +34,7 @@ func virtualFindings(e *Evidence) (all []cause) {
 		if f.Rule == virtual.RuleCrash {
 			text := strings.Join(append([]string{f.Text}, f.Proof...), "\n")
 			c := forBoth(subject.Of(subject.Failure, ""), checker.Invalid, text)
-			c.Crash = true
+			c.Crash, c.Quoted = true, f.Quoted
 			all = append(all, c)
 		} else if about, ok := VirtualSubject(f); ok {
 			all = append(all, forBoth(about, checker.Invalid, f.Text))

@@ -45,14 +45,14 @@ func shownFindings(r result.Result) (all []shownFinding) {
 		for _, earlier := range complete[:i] {
 			f = without(f, earlier)
 		}
-		text := strings.Split(strings.TrimSpace(f.Text), "\n") // further lines quote a node
-		f.Name, f.Text = summary.Clip(f.Name, maxMarkText), summary.Clip(text[0],
+		text, quoted := f.SplitText()
+		f.Name, f.Text = summary.Clip(f.Name, maxMarkText), summary.Clip(text,
 			summary.MaxShownText)
-		if len(text) > 1 { // the quotation's summary may be out of sight
-			f.Text += "\n" +
-				summary.Clip(strings.TrimSpace(text[len(text)-1]), summary.MaxShownText)
+		if len(quoted) > 0 { // the quotation's summary may be out of sight
+			last := strings.TrimSpace(quoted[len(quoted)-1].String())
+			f.Text += "\n" + summary.Clip(last, summary.MaxShownText)
 		}
-		f.Evidence = append(summary.ClipAll(text[1:], summary.MaxQuoted),
+		f.Evidence = append(summary.ClipAll(quoted, summary.MaxQuoted),
 			summary.ClipAll(f.Evidence, maxWords)...)
 		f.Advice = summary.Clip(f.Advice, summary.MaxShownText)
 		all = append(all, shownFinding{
@@ -72,7 +72,7 @@ func without(f result.Finding, earlier result.Finding) result.Finding {
 		f.Advice = ""
 	}
 	if f.Text == earlier.Text && f.Anomaly != nil {
-		f.Text, f.Evidence = f.Anomaly.Meaning, f.Anomaly.Story.Strings()
+		f.Text, f.Evidence = f.Anomaly.Meaning, f.Anomaly.Evidence()
 	}
 	return f
 }
@@ -93,7 +93,7 @@ func completeFindings(r result.Result) []result.Finding {
 		}
 		if !slices.ContainsFunc(all, isAbout) {
 			all = append(all, result.Finding{
-				Name: a.Name, Text: a.Meaning, Evidence: a.Story.Strings(), Wrong: a.Ops, Anomaly: a,
+				Name: a.Name, Text: a.Meaning, Evidence: a.Evidence(), Wrong: a.Ops, Anomaly: a,
 			})
 		}
 	}

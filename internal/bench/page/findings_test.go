@@ -1,13 +1,13 @@
 package page
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"maelraft/internal/bench/checker"
+	"maelraft/internal/bench/evidence"
 	"maelraft/internal/bench/history"
 	"maelraft/internal/bench/result"
 )
@@ -29,7 +29,7 @@ func failWith(s *result.Story, anomalies ...checker.Anomaly) {
 	first := &s.Result.Findings[0]
 	first.Advice = staleAdvice
 	for i := range 8 {
-		first.Evidence = append(first.Evidence, fmt.Sprintf(
+		first.Evidence = append(first.Evidence, evidence.Remarkf(
 			`line %d: n1 sent seq-kv {"type":"read","key":"sum"}, and got {"type":"read_ok","value":7}`, i))
 	}
 }
@@ -105,7 +105,7 @@ func TestPageSaysEachFindingOnce(t *testing.T) {
 	second.Text, second.Evidence, second.Advice = first.Text, first.Evidence, first.Advice
 	s.Result.Checked.Strict.Anomalies[1].Meaning = first.Text
 	s.Result.Findings = append(s.Result.Findings,
-		result.Finding{Text: "A third.", Evidence: []string{"its evidence"}, Advice: "Its advice."})
+		result.Finding{Text: "A third.", Evidence: evidence.Remarks("its evidence"), Advice: "Its advice."})
 	text, _, _ := strings.Cut(pageText(t, s), "<script")
 	at := 0
 	for _, want := range []string{

@@ -17,6 +17,7 @@ import (
 
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/cluster/network"
+	"maelraft/internal/bench/evidence"
 	"maelraft/internal/bench/figures"
 	"maelraft/internal/bench/result"
 	"maelraft/internal/bench/store/safefile"
@@ -182,7 +183,7 @@ func newView(s result.Story) (view, error) {
 	for _, id := range slices.Sorted(maps.Keys(r.Stderr)) {
 		p.Stderr = append(p.Stderr, id+": "+strings.Join(r.Stderr[id], "\n    "))
 	}
-	p.Stderr = summary.ClipAll(p.Stderr, maxWords)
+	p.Stderr = summary.ClipAll(evidence.Remarks(p.Stderr...), maxWords).Strings()
 	if err := p.addCode(); err != nil {
 		return p, err
 	}

@@ -67,7 +67,8 @@ func TestCrashKeepsWhatMattersOfStderr(t *testing.T) {
 		var tail stderr.Tail
 		fmt.Fprint(&tail, log+c.end)
 		f := result.Finding{
-			Text: "n0 ended.\n" + strings.Join(tail.Quote(), "\n"), Verdict: checker.Unknown,
+			Text: "n0 ended.\n" + strings.Join(tail.Quote().Strings(), "\n"), Quoted: tail.Quote(),
+			Verdict: checker.Unknown,
 		}
 		s := counterStory()
 		s.Result.Findings = []result.Finding{f}

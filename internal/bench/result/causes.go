@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"maelraft/internal/bench/checker"
+	"maelraft/internal/bench/evidence"
 	"maelraft/internal/bench/history"
 	"maelraft/internal/bench/result/subject"
 )
@@ -29,6 +30,8 @@ type Cause struct {
 	// Op is the operation to look at, if the cause is a malformed reply or that operations were not
 	// served.
 	Op *history.Op `json:"-"`
+	// Quoted has the lines of Text that quote a node.
+	Quoted evidence.Lines `json:"-"`
 }
 
 // About returns the subject, also for a cause that an early release has stored without one.

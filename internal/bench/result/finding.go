@@ -8,6 +8,7 @@ import (
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/cluster/protocol"
 	"maelraft/internal/bench/cluster/stderr"
+	"maelraft/internal/bench/evidence"
 	"maelraft/internal/bench/history"
 	"maelraft/internal/bench/result/subject"
 )
@@ -23,7 +24,7 @@ type Finding struct {
 	Subject subject.Subject `json:"subject,omitzero"`
 	// Evidence has the operations and messages that show it, one per line. A short display omits
 	// the wrong one last.
-	Evidence []string `json:"evidence,omitempty"`
+	Evidence evidence.Lines `json:"evidence,omitempty"`
 	// Advice names the cause and the remedy. It is "" if the evidence does not decide.
 	Advice string `json:"advice,omitempty"`
 	// Verdict is the one that this finding alone leads to, by the rules that count.
@@ -41,9 +42,10 @@ type Finding struct {
 	Raft      *RaftFinding        `json:"-"`
 	Scenario  *Scenario           `json:"-"`
 
+	// Quoted has lines of Text after the first as data, as far as they are more than remarks.
+	Quoted evidence.Lines `json:"-"`
+
 	severity severity
-	// Unclipped is all the evidence, if a summary has clipped it.
-	Unclipped []string `json:"-"`
 }
 
 // About is like [Cause.About].
@@ -140,12 +142,12 @@ func (r Result) findingOf(c Cause) Finding {
 	for _, a := range slices.Concat(counting.Anomalies, other.Anomalies) {
 		if isNamed(a.Name) && !a.Undecided {
 			return Finding{
-				Name: a.Name, Text: a.Meaning, Subject: about, Evidence: a.Story.Strings(), Wrong: a.Ops,
+				Name: a.Name, Text: a.Meaning, Subject: about, Evidence: a.Evidence(), Wrong: a.Ops,
 				Anomaly: &a,
 			}
 		}
 	}
-	return Finding{Text: c.Text, Subject: about}
+	return Finding{Text: c.Text, Subject: about, Quoted: c.Quoted}
 }
 
 // violationOf returns the violation of the result that a cause is about, or nil.
@@ -163,8 +165,12 @@ func (r Result) violationOf(c Cause) *protocol.Violation {
 }
 
 func raftFinding(f RaftFinding) Finding {
+	proof := evidence.OfKind(evidence.Message, f.Proof...)
+	if last := len(proof) - 1; last >= 0 && len(f.Nodes) > 0 { // it has broken the rule
+		proof[last].Wrong, proof[last].Node, proof[last].At = true, f.Nodes[0], f.At
+	}
 	return Finding{
-		Name: f.Title(), Text: f.FullText(), Evidence: f.Proof, Verdict: checker.Valid,
+		Name: f.Title(), Text: f.FullText(), Evidence: proof, Verdict: checker.Valid,
 		Raft: &f, Subject: subject.Of(subject.Raft, f.Rule),
 	}
 }
@@ -179,7 +185,7 @@ func ViolationFinding(v *protocol.Violation) Finding {
 		f.Text += ". The protocol requires: " + v.Asks + "."
 	}
 	if v.Line != "" {
-		f.Evidence = []string{v.Line}
+		f.Evidence = evidence.Lines{{Node: v.Node, At: v.At, Text: v.Line}}
 	}
 	return f
 }
@@ -196,9 +202,9 @@ func (f Finding) Summary() string {
 
 // SplitText separates the first line of the text from the further lines, in which an error quotes
 // a node.
-func (f Finding) SplitText() (first string, quoted []string) {
+func (f Finding) SplitText() (first string, quoted evidence.Lines) {
 	lines := strings.Split(strings.TrimSpace(f.Text), "\n")
-	return lines[0], lines[1:]
+	return lines[0], evidence.Recall(lines[1:], f.Quoted)
 }
 
 // Named puts the finding's name before a text.

@@ -120,6 +120,11 @@ func (x challengeRunner) stageAnswer(g Stage, results []store.Result) summary.An
 		return a
 	}
 	a.Finding = firstMissed(g.Checks, g.Hints)
+	for _, r := range results { // a check quotes the findings of its tests
+		for _, f := range r.AllFindings() {
+			a.Finding.Quoted = slices.Concat(a.Finding.Quoted, f.Quoted, f.Evidence)
+		}
+	}
 	a.DetailsAbove = a.Report == "" || g.Search.Status == searchNoVerdict // no report has them
 	if more := len(g.Hints) - maxStageHints; more > 0 {
 		a.Finding.Advice += "\n(" + printable.Count(more, "more hint", "more hints") + " above)"
@@ -180,7 +185,7 @@ func omittedLines(a summary.Answer, screen printable.Screen) []string {
 	unwrap := func(text string) string {
 		return " " + strings.Join(strings.Fields(text), " ") + " "
 	}
-	lines := slices.Concat(strings.Split(a.Finding.Text, "\n")[1:], a.Finding.Evidence)
+	lines := slices.Concat(strings.Split(a.Finding.Text, "\n")[1:], a.Finding.Evidence.Strings())
 	return slices.DeleteFunc(lines, func(line string) bool {
 		return strings.Contains(unwrap(shown.String()), unwrap(printable.Line(line)))
 	})

@@ -227,7 +227,7 @@ func printStage(out *terminal.Printer, title string, g Stage, brief bool) {
 // of these details.
 func (g Stage) splitCard() (card, details Stage) {
 	f := g.Answer.Finding
-	inAnswer := slices.Concat(strings.Split(f.Text+"\n"+f.Advice, "\n"), f.Evidence)
+	inAnswer := slices.Concat(strings.Split(f.Text+"\n"+f.Advice, "\n"), f.Evidence.Strings())
 	isInAnswer := func(line string) bool { return slices.Contains(inAnswer, line) }
 	i := slices.IndexFunc(g.Checks, func(c course.Check) bool {
 		return !c.Passed && c.Name == f.Name

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"maelraft/internal/bench/checker"
+	"maelraft/internal/bench/evidence"
 	"maelraft/internal/bench/options"
 	"maelraft/internal/bench/options/shell"
 	"maelraft/internal/bench/raft/course"
@@ -264,7 +265,7 @@ func gradeFinding(
 // or the advice.
 func storyAnswer(steps, outcome []string, advice string) result.Finding {
 	return result.Finding{
-		Name: string(course.Search), Text: steps[0], Evidence: steps[1:],
+		Name: string(course.Search), Text: steps[0], Evidence: evidence.OfKind(evidence.Step, steps[1:]...),
 		Advice: strings.Join(append(outcome, advice), "\n"),
 	}
 }

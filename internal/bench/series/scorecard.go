@@ -131,7 +131,7 @@ func why(r store.Result) string {
 	f := summary.FirstFinding(r.Result)
 	text := f.Summary()
 	if len(f.Evidence) > 0 {
-		steps := strings.Join(f.Evidence[:min(len(f.Evidence), maxSteps)], "; ")
+		steps := strings.Join(f.Evidence[:min(len(f.Evidence), maxSteps)].Strings(), "; ")
 		text = strings.TrimSuffix(text, ".") + ". " + strings.Join(strings.Fields(steps), " ")
 	}
 	return text

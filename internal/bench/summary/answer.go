@@ -46,13 +46,7 @@ func AnswerOf(r result.Result) Answer {
 
 // FirstFinding returns the finding to start with: a crash, or the worst that decides the verdict.
 // It returns the zero Finding for a valid test.
-func FirstFinding(r result.Result) result.Finding {
-	f := HeadlineOf(r).Finding
-	if len(f.Evidence) > MaxHeadlineProof {
-		f.Unclipped = r.AllFindings()[0].Evidence
-	}
-	return f
-}
+func FirstFinding(r result.Result) result.Finding { return HeadlineOf(r).Finding }
 
 // PagePath returns the path of the report, or why there is none.
 func PagePath(r result.Result) string {

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"maelraft/internal/bench/cluster/stderr"
-	"maelraft/internal/bench/result/transcript"
+	"maelraft/internal/bench/evidence"
 )
 
 // MaxShownText is how many bytes of a text that came from a node are shown.
@@ -19,19 +19,26 @@ func Clip(text string, n int) string {
 	return fmt.Sprintf("%s... (%d bytes)", strings.ToValidUTF8(text[:n], ""), len(text))
 }
 
-// ClipMark ends a list that ClipAll has clipped.
-const ClipMark = "... and %d more"
-
-// ClipAll clips the texts of a list and the list itself. Transcripts are short, and stay whole.
-func ClipAll(texts []string, n int) (out []string) {
-	texts, transcripts := transcript.Split(texts)
-	if len(texts) > n {
-		texts = append(texts[:n], fmt.Sprintf(ClipMark, len(texts)-n))
+// ClipAll clips the texts of some lines, and keeps n of the lines. The wrong lines stay all the
+// same, and so do the transcripts, which are short.
+func ClipAll(lines evidence.Lines, n int) (kept evidence.Lines) {
+	lines, transcripts := lines.Split()
+	omitted := evidence.Line{Kind: evidence.Omitted}
+	for i, l := range lines {
+		if i < n || l.Wrong && len(kept) < 2*n {
+			kept = append(kept, l)
+		} else {
+			omitted.Count++
+		}
 	}
-	for _, text := range append(texts, transcript.Join(transcripts)...) {
-		out = append(out, Clip(text, MaxShownText))
+	if omitted.Count > 0 {
+		kept = append(kept, omitted)
 	}
-	return out
+	kept = append(kept, evidence.Join(transcripts)...)
+	for i := range kept {
+		kept[i].Text = Clip(kept[i].Text, MaxShownText)
+	}
+	return kept
 }
 
 // MaxQuoted is enough lines for an error with its quotation of stderr.

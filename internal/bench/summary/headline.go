@@ -8,7 +8,7 @@ import (
 	"maelraft/internal/bench/result"
 )
 
-// MaxHeadlineProof is how many lines of a proof a headline has.
+// MaxHeadlineProof is how many lines of evidence a page or a pipe gets for the first finding.
 const MaxHeadlineProof = 16
 
 // Headline is what the terminal and the page show first: the verdict that counts, and the problem
@@ -59,8 +59,10 @@ func headlineAboutNodes(r result.Result) Headline {
 	if all := r.AllFindings(); len(all) > 0 {
 		h.Finding = all[0]
 	}
-	h.Text = strings.Join(ClipAll(strings.Split(h.Text, "\n"), MaxQuoted), "\n")
-	h.Evidence = ClipAll(h.Evidence, MaxHeadlineProof)
+	first, quoted := h.SplitText()
+	h.Quoted = ClipAll(quoted, MaxQuoted-1)
+	h.Text = strings.Join(append([]string{Clip(first, MaxShownText)}, h.Quoted.Strings()...), "\n")
+	h.Evidence = ClipAll(h.Evidence, len(h.Evidence))
 	switch {
 	case r.Quirks:
 	case r.Official == checker.Valid:

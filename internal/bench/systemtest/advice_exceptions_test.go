@@ -77,7 +77,7 @@ func namesALog(t *testing.T, f result.Finding) {
 }
 
 func exceptionsIn(f result.Finding) (cited string, namesLog bool) {
-	evidence := strings.Join(f.Evidence, "\n")
+	evidence := strings.Join(f.Evidence.Strings(), "\n")
 	for _, match := range citedName.FindAllStringSubmatch(evidence, -1) {
 		cited += match[1]
 	}

@@ -157,7 +157,7 @@ func TestStaleTransactionHasTheLastTranscript(t *testing.T) {
 			continue
 		}
 		stale++
-		times := request.FindAllStringSubmatch(strings.Join(f.Evidence, "\n"), -1)
+		times := request.FindAllStringSubmatch(strings.Join(f.Evidence.Strings(), "\n"), -1)
 		if len(times) != 2 || times[0][1] >= times[1][1] {
 			t.Errorf("%s has the evidence %q", f.Name, f.Evidence)
 		}

@@ -403,7 +403,7 @@ func TestBusyMachineDowngradesOnlySlowness(t *testing.T) {
 		r, _ := m.run(t, "echo", starveIn(loadPhase, finalPhase))
 		first := summary.FirstFinding(r.Result)
 		isBusy := r.Verdict == checker.Unknown && first.Text == r.Busy && r.Reasons[0] == r.Busy
-		isShown := strings.Contains(strings.Join(first.Evidence, " "), r.Findings[1].Text)
+		isShown := strings.Contains(strings.Join(first.Evidence.Strings(), " "), r.Findings[1].Text)
 		if !isBusy || !isShown || (first.Advice == "") != (m.advice == "") {
 			t.Errorf("%s: %s, %+v", m.name, r.Verdict, first)
 		}

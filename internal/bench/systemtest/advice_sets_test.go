@@ -106,7 +106,7 @@ func TestEvidenceIsAboutOneElement(t *testing.T) {
 	m.options.NodeCount, m.options.MaelstromQuirks = 5, true
 	r, _ := m.run(t, "broadcast")
 	f := summary.FirstFinding(r.Result)
-	named := regexp.MustCompile(`message \d+`).FindAllString(strings.Join(f.Evidence, " "), -1)
+	named := regexp.MustCompile(`message \d+`).FindAllString(strings.Join(f.Evidence.Strings(), " "), -1)
 	if f.Advice == "" || len(named) < 2 || len(slices.Compact(named)) != 1 {
 		t.Errorf("%+v", f)
 	}

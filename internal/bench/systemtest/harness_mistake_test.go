@@ -138,7 +138,7 @@ func (m mistake) checkAdvice(t *testing.T, r Result) {
 		t.Fatal("the mistake has no effect")
 	}
 	first := summary.FirstFinding(r.Result)
-	seen := strings.Join(slices.Concat([]string{first.Text}, first.Evidence), "\n")
+	seen := strings.Join(slices.Concat([]string{first.Text}, first.Evidence.Strings()), "\n")
 	if !matches(m.advice, first.Advice) || !matches(m.evidence, seen) {
 		t.Errorf("want %q and %q, got:\n%s\n%s", m.evidence, m.advice, seen, first.Advice)
 	}

@@ -90,7 +90,7 @@ func TestSlowForwardingLoopIsDetected(t *testing.T) {
 			r, _ := m.run(t, "broadcast")
 			f := summary.FirstFinding(r.Result)
 			isNamed := strings.Contains(f.Advice, "already seen") ||
-				slices.Contains(f.Evidence, alsoFloods)
+				slices.Contains(f.Evidence.Strings(), alsoFloods)
 			if r.Strict != checker.Invalid || !isNamed {
 				t.Errorf("%s: %+v", r.Strict, f)
 			}

@@ -21,7 +21,6 @@ import (
 	"maelraft/internal/bench/result"
 	"maelraft/internal/bench/result/resultfile"
 	"maelraft/internal/bench/result/subject"
-	"maelraft/internal/bench/result/transcript"
 	benchrun "maelraft/internal/bench/run"
 	"maelraft/internal/bench/series"
 	"maelraft/internal/bench/summary"
@@ -180,7 +179,7 @@ func (d *decisions) addCauses(label string, all result.Causes) {
 }
 
 func (d *decisions) addFinding(label string, f result.Finding) {
-	_, messages := transcript.Split(f.Evidence)
+	_, messages := f.Evidence.Split()
 	d.add(label, f.Subject.Kind, f.Subject.Name, f.Verdict, f.Advice, f.Wrong, messages,
 		len(f.Evidence), f.Anomaly != nil, f.Violation != nil, f.Raft != nil)
 }

@@ -67,7 +67,7 @@ func TestShortScreenKeepsTheWrongOperation(t *testing.T) {
 		isAnomaly := func(f result.Finding) bool { return f.Anomaly != nil }
 		r.Findings = r.Findings[max(slices.IndexFunc(r.Findings, isAnomaly), 0):]
 		f := summary.FirstFinding(r.Result)
-		listed := operation.FindAllString(strings.Join(f.Evidence, "\n"), -1)
+		listed := operation.FindAllString(strings.Join(f.Evidence.Strings(), "\n"), -1)
 		if len(listed) != 2 || len(f.Wrong) != 2 {
 			t.Fatalf("%s has the evidence %q", workload, f.Evidence)
 		}

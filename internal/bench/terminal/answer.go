@@ -7,7 +7,6 @@ import (
 
 	"maelraft/internal/base/printable"
 	"maelraft/internal/bench/result"
-	"maelraft/internal/bench/result/transcript"
 	"maelraft/internal/bench/summary"
 )
 
@@ -89,21 +88,14 @@ func layOut(a summary.Answer, s printable.Screen) (result string, rest []string)
 	return result, slices.Concat(before, evidenceOf(a, s).rows(room), after)
 }
 
-// evidenceOf returns the evidence of the finding. A terminal selects from all its lines, because
-// the wrong operation may be among those that a headline clips.
-func evidenceOf(a summary.Answer, s printable.Screen) evidence {
-	f := a.Finding
-	e := evidence{screen: s, lines: f.Evidence, whole: "in the report"}
-	_, e.quoted = f.SplitText()
-	if f.Raft != nil {
-		e.proof = f.Raft.Proof
+// evidenceOf returns the evidence of the finding. A terminal selects from all its lines.
+func evidenceOf(a summary.Answer, s printable.Screen) excerpt {
+	e := excerpt{screen: s, lines: a.Finding.Evidence, whole: "in the report"}
+	_, e.quoted = a.Finding.SplitText()
+	if !s.IsTerminal() {
+		e.lines = summary.ClipAll(e.lines, summary.MaxHeadlineProof)
 	}
-	// A caller may have replaced the evidence.
-	if s.IsTerminal() &&
-		slices.Equal(f.Evidence, summary.ClipAll(f.Unclipped, summary.MaxHeadlineProof)) {
-		e.lines = summary.ClipAll(f.Unclipped, len(f.Unclipped))
-	}
-	switch story, transcripts := transcript.Split(e.lines); {
+	switch story, transcripts := e.lines.Split(); {
 	case a.DetailsAbove && len(transcripts) == 0: // the details have no transcripts
 		e.whole = "above"
 	case len(story) > summary.MaxHeadlineProof && !a.DetailsAbove: // the report clips them too

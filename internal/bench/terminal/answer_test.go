@@ -1,7 +1,6 @@
 package terminal
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -10,7 +9,6 @@ import (
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/figures"
 	"maelraft/internal/bench/result"
-	"maelraft/internal/bench/result/transcript"
 	"maelraft/internal/bench/summary"
 )
 
@@ -41,9 +39,7 @@ func longAnswer() summary.Answer {
 			Name: "lost", Text: "It is gone.", Advice: strings.Repeat("Retry. ", 30) + "Done.",
 		},
 	}
-	for i := range 12 {
-		a.Finding.Evidence = append(a.Finding.Evidence, fmt.Sprint("step", i, strings.Repeat(" word", 70)))
-	}
+	a.Finding.Evidence = sentences(12, 69)
 	return a
 }
 
@@ -70,14 +66,11 @@ func TestAnswerFitsTheScreen(t *testing.T) {
 // Neither a long story nor many calls push a request or its reply off the screen.
 func TestAnswerKeepsTheOperationsMessages(t *testing.T) {
 	f := longAnswer().Finding
-	calls := slices.Repeat([]string{transcript.Own + "n0 -> n1  ping => ping_ok"}, 10)
-	f.Evidence = slices.Concat(f.Evidence, f.Evidence,
-		[]string{"1.000 s  c1 -> n0  add"}, calls, []string{transcript.Own + "n0 -> c1  add_ok"},
-		[]string{"2.000 s  c1 -> n0  read"}, calls, []string{transcript.Own + "n0 sent no reply"})
+	f.Evidence = slices.Concat(f.Evidence, f.Evidence, transcribed("add", 10), transcribed("read", 10))
 	terminal := newFakeTerminal(t, 80, 24)
 	r := result.Result{Verdict: checker.Invalid, Findings: []result.Finding{f}}
 	NewPrinter(terminal, false).Answer(summary.AnswerOf(r))
-	for _, want := range []string{"step0", "n0  add", "ping", "add_ok", "n0  read", "no reply"} {
+	for _, want := range []string{"step0", "n0  add", "call0", "add_ok", "n0  read", "read_ok"} {
 		if len(terminal.kept()) > 24 || !strings.Contains(terminal.String(), want) {
 			t.Errorf("want %q on one screen:\n%s", want, terminal.String())
 		}
@@ -89,7 +82,7 @@ func TestPipeGetsTheWholeAnswer(t *testing.T) {
 	var pipe strings.Builder
 	a := longAnswer()
 	NewPrinter(&pipe, false).Answer(a)
-	want := a.Finding.Evidence[11] + "\n  " + a.Finding.Advice + "\nReport: " + a.Report +
+	want := a.Finding.Evidence[11].String() + "\n  " + a.Finding.Advice + "\nReport: " + a.Report +
 		"\nRepeat: " + a.Repeat + "\n" + LineInvalid + "\n"
 	if !strings.HasSuffix(pipe.String(), want) {
 		t.Error(pipe.String())

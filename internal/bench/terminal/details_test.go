@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"maelraft/internal/bench/checker"
+	"maelraft/internal/bench/evidence"
 	"maelraft/internal/bench/result"
 )
 
@@ -68,7 +69,7 @@ func TestErrorNamedCrashIsExplained(t *testing.T) {
 func TestMaelstromsReportHasTheEvidence(t *testing.T) {
 	const line = "n0 printed on stderr: node.rb:3: no"
 	r := result.Result{
-		Verdict: checker.Invalid, Findings: []result.Finding{{Evidence: []string{line}}},
+		Verdict: checker.Invalid, Findings: []result.Finding{{Evidence: evidence.Remarks(line)}},
 	}
 	var text strings.Builder
 	if NewPrinter(&text, false).DetailsMaelstrom(r, "{}"); !strings.Contains(text.String(), line) {

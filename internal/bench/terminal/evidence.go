@@ -1,26 +1,21 @@
 package terminal
 
 import (
-	"fmt"
-	"regexp"
 	"slices"
 
 	"maelraft/internal/base/printable"
-	"maelraft/internal/bench/cluster/stderr"
-	"maelraft/internal/bench/result/transcript"
-	"maelraft/internal/bench/summary"
+	"maelraft/internal/bench/evidence"
 )
 
-// evidence is the part of an answer that is reduced to fit a screen. A line stays whole or is
+// excerpt is the part of an answer that is reduced to fit a screen. A line stays whole or is
 // omitted. Only an excerpt of a node's stderr, or the last step of a schedule, may lose its end.
 // The story and the transcripts each omit the wrong operation last, and one row counts the lines
 // that they omit.
-type evidence struct {
+type excerpt struct {
 	screen printable.Screen
-	quoted []string // the further lines of an error
-	lines  []string
-	proof  []string // those of the lines that are the messages of a broken rule of Raft
-	whole  string   // where the lines are that do not fit
+	quoted evidence.Lines // the further lines of an error
+	lines  evidence.Lines
+	whole  string // where the lines are that do not fit
 }
 
 const (
@@ -32,43 +27,46 @@ const (
 	// minStoryRows, for two lines and a count, if otherwise no call would fit.
 	shortStoryRows, minStoryRows = 5, 3
 	// oneCall and twoCalls are the lengths of the excerpts that keep that many calls.
-	oneCall, twoCalls = transcript.MinLines + 1, transcript.MinLines + 2
+	oneCall, twoCalls = evidence.MinLines + 1, evidence.MinLines + 2
 )
 
 // story is the evidence that precedes the transcripts.
 type story struct {
-	lines   []string
-	wrong   int // the index of the line with the wrong operation or message, or -1
-	omitted int // how many other lines of the evidence the story has to count
+	lines   evidence.Lines
+	wrong   []int // the indexes of the lines with the wrong operations or message
+	omitted int   // how many other lines of the evidence the story has to count
+}
+
+// plus returns a story that counts more omitted lines.
+func (s story) plus(omitted int) story {
+	s.omitted += omitted
+	return s
 }
 
 // rows returns the evidence in at most room rows of a terminal. The story and the messages of the
 // operations share the room. A cited exception gets the rest, if the story is complete.
-func (e evidence) rows(room int) []string {
-	others, all := transcript.Split(e.lines)
-	complete := e.wrap(slices.Concat(e.quoted, others, transcript.Join(all))...)
+func (e excerpt) rows(room int) []string {
+	others, all := e.lines.Split()
+	complete := e.wrap(slices.Concat(e.quoted, others, evidence.Join(all))...)
 	if !e.screen.IsTerminal() || e.height(complete) <= room {
 		return complete
 	}
-	quoted, inText := transcript.Split(e.quoted) // a stage has its evidence in the text
+	quoted, inText := e.quoted.Split() // a stage has its evidence in the text
 	e.quoted, all = quoted, append(inText, all...)
-	lines := slices.Concat(e.quoted, slices.DeleteFunc(slices.Clone(others), stderr.IsCitation))
-	cited := len(e.quoted) + len(others) - len(lines)
-	lines, clipped := withoutClipMarks(lines)
-	s := story{lines: lines, wrong: wrongLine(lines, e.proof, all), omitted: cited + clipped}
+	s := storyOf(slices.Concat(quoted, others), all)
 
-	messages := e.wrap(transcript.Join(all)...)
+	messages := e.wrap(evidence.Join(all)...)
 	if e.height(e.wholeStory(s))+e.height(messages) > room {
 		var dropped int
 		messages, dropped = e.messageRows(all, room, s)
 		if dropped > 0 && s.omitted == 0 { // the count takes a row too
-			messages, dropped = e.messageRows(all, room, story{s.lines, s.wrong, dropped})
+			messages, dropped = e.messageRows(all, room, s.plus(dropped))
 		}
-		s.omitted += dropped
+		s = s.plus(dropped)
 	}
 	room -= e.height(messages)
-	if i := slices.IndexFunc(others, stderr.IsCitation); i >= 0 {
-		rows := e.wholeStory(story{s.lines, s.wrong, s.omitted - 1})
+	if i := others.Index(evidence.Exception); i >= 0 {
+		rows := e.wholeStory(s.plus(-1))
 		if exception := e.abbreviate(others[i], room-e.height(rows)); exception != nil {
 			return slices.Concat(rows, exception, messages)
 		}
@@ -76,58 +74,69 @@ func (e evidence) rows(room int) []string {
 	return append(e.storyRows(s, room), messages...)
 }
 
-// wholeStory returns the rows of all lines of a story, and of its count.
-func (e evidence) wholeStory(s story) []string {
-	return append(e.wrap(s.lines...), e.omission(s.omitted)...)
-}
-
-// withoutClipMarks removes the counts that clipAll has left among the lines, and returns their sum.
-func withoutClipMarks(lines []string) (rest []string, clipped int) {
-	for _, line := range lines {
-		var n int
-		_, _ = fmt.Sscanf(line, summary.ClipMark, &n) // the comparison decides
-		if line == fmt.Sprintf(summary.ClipMark, n) {
-			clipped += n
-		} else {
-			rest = append(rest, line)
+// storyOf returns the story of some lines. If they blame no operation, as in a cycle, the one whose
+// transcript comes last takes that place.
+func storyOf(lines evidence.Lines, all []evidence.Transcript) (s story) {
+	for _, l := range lines {
+		if l.Is(evidence.Exception, evidence.Omitted) {
+			s.omitted += max(l.Count, 1)
+			continue
+		}
+		if l.Wrong {
+			s.wrong = append(s.wrong, len(s.lines))
+		}
+		s.lines = append(s.lines, l)
+	}
+	if len(s.wrong) > 0 || len(all) == 0 {
+		return s
+	}
+	last := all[len(all)-1][0].Op
+	for i, l := range s.lines {
+		if l.Op != nil && l.Op == last {
+			s.wrong = []int{i}
 		}
 	}
-	return rest, clipped
+	return s
+}
+
+// wholeStory returns the rows of all lines of a story, and of its count.
+func (e excerpt) wholeStory(s story) []string {
+	return append(e.wrap(s.lines...), e.omission(s.omitted)...)
 }
 
 // messageRows returns the excerpts of the transcripts, and the number of lines of the operations
 // that it omits. It omits these from the start, because the last has the wrong result. The excerpts
 // get half of the room, or more if the story is short or if the calls need it.
-func (e evidence) messageRows(
-	all []transcript.Transcript, room int, s story,
+func (e excerpt) messageRows(
+	all []evidence.Transcript, room int, s story,
 ) (rows []string, omitted int) {
 	story := e.height(e.wholeStory(s))
-	least := minStoryRows
-	if s.wrong >= 0 {
-		least = max(least, e.height(e.wrap(s.lines[s.wrong]))+1) // and the count
+	least := 1 // the count
+	for _, i := range s.wrong {
+		least += e.height(e.wrap(s.lines[i]))
 	}
-	most := room - min(story, least)
+	most := room - min(story, max(least, minStoryRows))
 	share := max(room-min(story, room/2), e.height(e.excerpts(all, twoCalls)))
 	share = min(share, room-min(story, shortStoryRows), most)
 
-	hasCalls := func(t transcript.Transcript) bool { return len(t) >= transcript.MinLines }
-	for _, minLines := range []int{oneCall, transcript.MinLines} {
+	hasCalls := func(t evidence.Transcript) bool { return len(t) >= evidence.MinLines }
+	for _, minLines := range []int{oneCall, evidence.MinLines} {
 		for _, limit := range []int{share, most} {
 			for i := range all {
 				if minLines == oneCall && !slices.ContainsFunc(all[i:], hasCalls) {
 					break
 				}
 				if rows := e.longestExcerpts(all[i:], minLines, limit); rows != nil {
-					return rows, transcript.Count(all[:i])
+					return rows, evidence.Count(all[:i])
 				}
 			}
 		}
 	}
-	return nil, transcript.Count(all)
+	return nil, evidence.Count(all)
 }
 
 // longestExcerpts returns the longest excerpts that fit, or nil if those of minLines do not.
-func (e evidence) longestExcerpts(all []transcript.Transcript, minLines, room int) []string {
+func (e excerpt) longestExcerpts(all []evidence.Transcript, minLines, room int) []string {
 	longest := 0
 	for _, t := range all {
 		longest = max(longest, len(t))
@@ -141,53 +150,55 @@ func (e evidence) longestExcerpts(all []transcript.Transcript, minLines, room in
 }
 
 // excerpts returns the rows of the transcripts, each reduced to n lines.
-func (e evidence) excerpts(all []transcript.Transcript, n int) []string {
-	var reduced []transcript.Transcript
+func (e excerpt) excerpts(all []evidence.Transcript, n int) []string {
+	var reduced []evidence.Transcript
 	for _, t := range all {
 		reduced = append(reduced, t.Excerpt(n))
 	}
-	return e.wrap(transcript.Join(reduced)...)
+	return e.wrap(evidence.Join(reduced)...)
 }
 
 // storyRows returns a story in at most room rows. If lines are omitted, it counts them.
-func (e evidence) storyRows(s story, room int) []string {
+func (e excerpt) storyRows(s story, room int) []string {
 	if all := e.wholeStory(s); e.height(all) <= room {
 		return all
 	}
 	e.lines = s.lines
-	c := &cut{evidence: e, wrong: s.wrong, omitted: s.omitted, to: len(s.lines)}
+	c := &cut{excerpt: e, omitted: s.omitted, kept: map[int][]string{}, to: len(s.lines)}
 	c.room = room - e.height(e.omission(len(s.lines)+s.omitted))
-	if len(e.quoted) == 0 && len(s.lines) > 0 && numberedStep.MatchString(s.lines[0]) {
+	if len(e.quoted) == 0 && len(s.lines) > 0 && s.lines[0].Kind == evidence.Step {
 		return c.lastSteps(room)
 	}
 	if c.room < 0 {
 		return nil
 	}
-	if c.keepWrong() {
+	for _, i := range slices.Backward(s.wrong) {
+		c.keep(i)
+	}
+	if len(c.kept) == len(s.wrong) { // other lines without them would show only what was right
 		c.keepEnds()
 	}
 	return c.rows()
 }
 
-// numberedStep matches a step of a schedule, or a range of steps.
-var numberedStep = regexp.MustCompile(`^ *\d+(-\d+)?\. `)
-
-// cut is a story whose middle is omitted, except for the wrong line.
+// cut is a story whose middle is omitted, except for the wrong lines.
 type cut struct {
-	evidence                     // its lines are those of the story
-	wrong, omitted      int      // as in a story
-	room                int      // the rows that are left
-	first, middle, last []string // the rows that are kept; middle has the wrong line
-	from, to            int      // the lines between first and last
+	excerpt                   // its lines are those of the story
+	omitted  int              // as in a story
+	room     int              // the rows that are left
+	kept     map[int][]string // the rows of each line that is kept
+	from, to int              // the middle
 }
 
 // rows returns the rows that are kept, and the count in place of the first omitted line.
-func (c *cut) rows() []string {
-	omitted := c.omitted + c.to - c.from
-	if c.middle != nil {
-		omitted--
+func (c *cut) rows() (all []string) {
+	for i := range len(c.lines) + 1 {
+		if i == c.from {
+			all = append(all, c.omission(c.omitted+len(c.lines)-len(c.kept))...)
+		}
+		all = append(all, c.kept[i]...)
 	}
-	return slices.Concat(c.first, c.omission(omitted), c.middle, c.last)
+	return all
 }
 
 // lastSteps returns the end of a schedule in at most room rows. The mistake shows there, whereas
@@ -195,32 +206,19 @@ func (c *cut) rows() []string {
 func (c *cut) lastSteps(room int) []string {
 	for c.keepLast() {
 	}
-	if len(c.last) == 0 { // the step's number shows that others are omitted
+	if len(c.kept) == 0 { // the step's number shows that others are omitted
 		return c.abbreviate(c.lines[len(c.lines)-1], room)
 	}
 	return c.rows()
 }
 
-// keepWrong keeps the wrong line. It returns false if that does not fit: other lines without it
-// would show only what was right.
-func (c *cut) keepWrong() (fits bool) {
-	if c.wrong < 0 {
-		return true
-	}
-	rows, fits := c.fit(c.wrong)
-	if fits {
-		c.middle = rows
-	}
-	return fits
-}
-
 // keepEnds keeps as much of both ends as fits: a story ends with its conclusion, and a stack trace
 // with its summary.
 func (c *cut) keepEnds() {
-	if len(c.quoted) == 0 && c.wrong < 0 {
+	if len(c.quoted) == 0 && len(c.kept) == 0 {
 		c.keepFirst()
 	}
-	for c.keepLast() && c.to > 0 && stderr.IsSummary(c.lines[c.to-1]) {
+	for c.keepLast() && c.to > 0 && c.lines[c.to-1].Is(evidence.LogSummary, evidence.LogGist) {
 	}
 	for !c.isInLog() && c.keepFirst() {
 	}
@@ -228,61 +226,58 @@ func (c *cut) keepEnds() {
 	}
 }
 
-// fit returns the rows of a line between first and last, and takes their room if they fit.
-func (c *cut) fit(i int) (rows []string, fits bool) {
-	if c.from == c.to {
-		return nil, false
+// keep keeps a line if it fits, and reports whether it does.
+func (c *cut) keep(i int) bool {
+	if _, isKept := c.kept[i]; isKept {
+		return true
 	}
-	if i == c.wrong && c.middle != nil { // it has its room, and joins one of the ends
-		rows, c.middle = c.middle, nil
-		return rows, true
-	}
-	rows = c.wrap(c.lines[i])
-	if i < len(c.quoted) && stderr.IsExcerpt(c.lines[i]) {
+	rows := c.wrap(c.lines[i])
+	if c.lines[i].Is(evidence.LogLine, evidence.LogSummary, evidence.LogGist) {
 		rows = c.abbreviate(c.lines[i], maxExcerptRows)
 	}
-	if fits = c.height(rows) <= c.room; fits {
-		c.room -= c.height(rows)
+	if c.height(rows) > c.room {
+		return false
 	}
-	return rows, fits
+	c.kept[i], c.room = rows, c.room-c.height(rows)
+	return true
 }
 
-// keepFirst keeps the first omitted line if it fits, and reports whether it does.
+// keepFirst keeps the first line of the middle if it fits, and reports whether it does.
 func (c *cut) keepFirst() bool {
-	rows, fits := c.fit(c.from)
-	if fits {
-		c.first, c.from = append(c.first, rows...), c.from+1
+	if c.from == c.to || !c.keep(c.from) {
+		return false
 	}
-	return fits
+	c.from++
+	return true
 }
 
-// keepLast is keepFirst for the last omitted line.
+// keepLast is keepFirst for the last line of the middle.
 func (c *cut) keepLast() bool {
-	rows, fits := c.fit(c.to - 1)
-	if fits {
-		c.last, c.to = append(rows, c.last...), c.to-1
+	if c.from == c.to || !c.keep(c.to-1) {
+		return false
 	}
-	return fits
+	c.to--
+	return true
 }
 
 // isInLog reports whether the omitted lines are the start of a node's log.
-func (c *cut) isInLog() bool { return c.from > 0 && c.lines[c.from-1] == stderr.LastLines }
+func (c *cut) isInLog() bool { return c.from > 0 && c.lines[c.from-1].Kind == evidence.LogHeading }
 
 // omission returns the row that counts the omitted lines, or nil if there are none. It says where
 // they are, unless that takes another row.
-func (e evidence) omission(n int) []string {
+func (e excerpt) omission(n int) []string {
 	if n == 0 {
 		return nil
 	}
 	count := printable.Count(n, "more line", "more lines")
-	if rows := e.wrap(fmt.Sprintf("(%s %s)", count, e.whole)); e.height(rows) == 1 {
+	if rows := e.wrap(evidence.Remarkf("(%s %s)", count, e.whole)); e.height(rows) == 1 {
 		return rows
 	}
-	return e.wrap("(" + count + ")")
+	return e.wrap(evidence.Remarkf("(%s)", count))
 }
 
 // abbreviate returns a line in at most limit rows, and marks a cut.
-func (e evidence) abbreviate(line string, limit int) []string {
+func (e excerpt) abbreviate(line evidence.Line, limit int) []string {
 	const mark = " ..."
 	rows := e.wrap(line)
 	if e.height(rows) <= limit {
@@ -301,8 +296,8 @@ func (e evidence) abbreviate(line string, limit int) []string {
 	return append(rows[:len(rows)-1], string(last)+mark)
 }
 
-func (e evidence) wrap(lines ...string) []string {
-	return wrapAll(e.screen, evidenceIndent, lines...)
+func (e excerpt) wrap(lines ...evidence.Line) []string {
+	return wrapAll(e.screen, evidenceIndent, evidence.Lines(lines).Strings()...)
 }
 
-func (e evidence) height(rows []string) int { return heightOf(e.screen, rows) }
+func (e excerpt) height(rows []string) int { return heightOf(e.screen, rows) }

@@ -47,7 +47,7 @@ func (p *Printer) DetailsMaelstrom(r result.Result, resultsMap string) {
 
 // reportEvidence writes the evidence of a finding that the story of its anomaly lacks.
 func reportEvidence(b *strings.Builder, f result.Finding) {
-	for _, line := range f.Evidence {
+	for _, line := range summary.ClipAll(f.Evidence, summary.MaxHeadlineProof).Strings() {
 		if f.Anomaly == nil || !slices.Contains(f.Anomaly.Story.Strings(), line) {
 			printable.Fprintf(b, "%s%s\n", evidenceIndent, line)
 		}

@@ -7,15 +7,14 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-	"time"
 
 	"pgregory.net/rapid"
 
 	"maelraft/internal/base/printable"
 	"maelraft/internal/bench/checker"
-	"maelraft/internal/bench/cluster/stderr"
+	"maelraft/internal/bench/evidence"
+	"maelraft/internal/bench/history"
 	"maelraft/internal/bench/result"
-	"maelraft/internal/bench/result/transcript"
 	"maelraft/internal/bench/summary"
 	"maelraft/internal/testkit/testseed"
 )
@@ -24,9 +23,9 @@ import (
 type drawnFinding struct {
 	result.Finding
 	lines int
-	// The tags of the story's wrong line, and of the wrong operation's request and reply. Each is
-	// "" if there is none.
-	wrong, request, reply string
+	wrong []string // the tags of the story's wrong lines
+	// The tags of the wrong operation's request and reply, or "".
+	request, reply string
 }
 
 var (
@@ -42,68 +41,52 @@ func (d *drawnFinding) text(t *rapid.T, kind string) (text, tag string) {
 	return tag + strings.Repeat(" word", words), tag
 }
 
-// drawStory adds a story in the form of one of the checkers. The wrong operation is at n7.
-func (d *drawnFinding) drawStory(t *rapid.T, form string) {
+// drawStory adds a story. It marks one line or a pair as wrong, or has one about an operation.
+func (d *drawnFinding) drawStory(t *rapid.T, form string, op *history.Op) {
 	n := rapid.IntRange(1, summary.MaxHeadlineProof+6).Draw(t, "story")
-	wrong := rapid.IntRange(0, n-1).Draw(t, "wrong")
+	wrong, partner := rapid.IntRange(0, n-1).Draw(t, "wrong"), rapid.IntRange(0, n-1).Draw(t, "pair")
 	for i := range n {
-		line, tag := d.text(t, "story")
-		at := 2*time.Second + time.Duration(i-wrong)*50*time.Millisecond
-		switch {
-		case form == "register" && i <= wrong:
-			line = "   1.0000 s to    2.0000 s  process 1   " + line
-		case form == "transaction":
-			line = fmt.Sprintf("T%d is [%s] at n7, %v to 9s", i+1, line, at)
-		case form == "node" && i == wrong:
-			line = "n7 " + line
-		case form == "node":
-			line = "n70 " + line
-		case form == "proof" && i <= wrong:
-			d.Raft.Proof = append(d.Raft.Proof, line)
-		}
-		if i == wrong && form != "prose" {
-			d.wrong = tag
+		text, tag := d.text(t, "story")
+		line := evidence.Line{Text: text}
+		if i == wrong && form != "prose" || i == partner && form == "pair" {
+			line.Op, line.Wrong = op, form != "cycle"
+			d.wrong = append(d.wrong, tag)
 		}
 		d.Evidence = append(d.Evidence, line)
 	}
 }
 
-func (d *drawnFinding) drawTranscript(t *rapid.T) transcript.Transcript {
+func (d *drawnFinding) drawTranscript(t *rapid.T, op *history.Op) evidence.Transcript {
 	var request, reply string
 	request, d.request = d.text(t, "message")
-	all := transcript.Transcript{"2.000 s  c1 -> n7  " + request}
+	all := evidence.Transcript{{Kind: evidence.Request, Op: op, Text: "c1 -> n7  " + request}}
 	for range rapid.SampledFrom([]int{0, 0, 1, 2, 5, 12}).Draw(t, "calls") {
 		call, _ := d.text(t, "message")
-		mark := rapid.SampledFrom([]string{transcript.Own, transcript.Unsure}).Draw(t, "mark")
-		all = append(all, mark+"n7 -> n1  "+call)
+		kind := rapid.SampledFrom([]evidence.Kind{evidence.Call, evidence.UnsureCall}).Draw(t, "kind")
+		all = append(all, evidence.Line{Kind: kind, Text: "n7 -> n1  " + call})
 	}
 	reply, d.reply = d.text(t, "message")
-	return append(all, transcript.Own+"n7 -> c1  "+reply).Excerpt(12)
+	return append(all, evidence.Line{Kind: evidence.Reply, Text: "n7 -> c1  " + reply}).Excerpt(12)
 }
 
 func drawFinding(t *rapid.T) drawnFinding {
 	d := drawnFinding{
 		Name: "wrong", Text: "It is.", Verdict: checker.Invalid,
 	}
-	forms := []string{"register", "transaction", "node", "proof", "prose"}
-	form, operations := rapid.SampledFrom(forms).Draw(t, "form"), 0
-	switch form {
-	case "proof":
-		d.Raft = &result.RaftFinding{}
-	case "transaction", "node": // only the transcript tells which is wrong
-		operations = rapid.IntRange(1, 2).Draw(t, "operations")
-	default:
-		operations = rapid.IntRange(0, 3).Draw(t, "operations")
+	form, least := rapid.SampledFrom([]string{"one", "pair", "cycle", "prose"}).Draw(t, "form"), 0
+	if form == "cycle" { // only the transcript tells which line to keep
+		least = 1
 	}
-	d.drawStory(t, form)
-	var all []transcript.Transcript
-	for range operations {
-		all = append(all, d.drawTranscript(t))
+	op := &history.Op{}
+	d.drawStory(t, form, op)
+	var all []evidence.Transcript
+	for range rapid.IntRange(least, 3).Draw(t, "operations") {
+		all = append(all, d.drawTranscript(t, op))
 	}
-	d.Evidence = append(d.Evidence, transcript.Join(all)...)
+	d.Evidence = append(d.Evidence, evidence.Join(all)...)
 	if rapid.Bool().Draw(t, "exception") {
 		text, _ := d.text(t, "cited")
-		d.Evidence = append(d.Evidence, stderr.Cite("n7", text))
+		d.Evidence = append(d.Evidence, evidence.Line{Kind: evidence.Exception, Node: "n7", Text: text})
 	}
 	return d
 }
@@ -121,10 +104,11 @@ func counted(text string) (sum int) {
 func (d drawnFinding) check(text string) string {
 	has := func(tag string) bool { return strings.Contains(text, tag) }
 	shown := len(tag.FindAllString(text, -1))
+	wrong := slices.DeleteFunc(slices.Clone(d.wrong), func(tag string) bool { return !has(tag) })
 	switch {
 	case has("message@") && !(has(d.request) && has(d.reply)):
 		return "the diagram lacks the wrong operation"
-	case has("story@") && !has(d.wrong):
+	case strings.Count(text, "story@") > len(wrong) && len(wrong) < len(d.wrong):
 		return "the story lacks the wrong line"
 	case shown+counted(text) != d.lines:
 		return fmt.Sprintf("%d of %d lines are shown, and %d counted",
@@ -144,8 +128,9 @@ func TestShortenedAnswerKeepsTheEvidence(t *testing.T) {
 		d := drawFinding(t)
 		r := result.Result{Verdict: checker.Invalid, Findings: []result.Finding{d.Finding}}
 		a := summary.AnswerOf(r)
-		if d.Raft == nil && rapid.Bool().Draw(t, "stage") { // a stage's text has the evidence
-			a.Finding = result.Finding{Text: "It is.\n" + strings.Join(d.Evidence, "\n")}
+		if rapid.Bool().Draw(t, "stage") { // a stage's text has the evidence
+			text := "It is.\n" + strings.Join(d.Evidence.Strings(), "\n")
+			a.Finding = result.Finding{Text: text, Quoted: d.Evidence}
 		}
 		columns := rapid.SampledFrom([]int{40, 80, 80, 120}).Draw(t, "columns")
 		for rows := frame + rapid.IntRange(1, step).Draw(t, "room"); rows <= 30; rows += step {
@@ -162,12 +147,13 @@ func TestShortenedAnswerKeepsTheEvidence(t *testing.T) {
 	})
 }
 
-// A terminal has the wrong operation even if a headline clips it. The report then lacks lines too.
+// A terminal has the wrong operation even if a pipe does not get it. The report then lacks lines too.
 func TestClippedEvidenceIsInTheResults(t *testing.T) {
 	t.Parallel()
 	f := result.Finding{Text: "It is.", Evidence: sentences(40, 0)}
 	a := summary.AnswerOf(result.Result{Verdict: checker.Invalid, Findings: []result.Finding{f}})
-	stage := summary.Answer{Finding: result.Finding{Text: f.Text, Evidence: a.Finding.Evidence}}
+	f.Evidence = summary.ClipAll(f.Evidence, summary.MaxHeadlineProof)
+	stage := summary.Answer{Finding: f}
 	for want, a := range map[string]summary.Answer{"step39": a, "step15": stage} {
 		_, rest := layOut(a, printable.Screen{Columns: 80, Rows: 15})
 		text := strings.Join(rest, "\n")

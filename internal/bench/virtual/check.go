@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"maelraft/internal/bench/checker"
+	"maelraft/internal/bench/evidence"
 	"maelraft/internal/bench/history"
 	"maelraft/internal/bench/raft/raftcheck"
 	"maelraft/internal/bench/workload/linkv"
@@ -26,6 +27,8 @@ type Finding struct {
 	// Proof has the proving messages or operations, the quotation of a crashed node's stderr, or
 	// the figures of a stall.
 	Proof []string
+	// Quoted is the Proof of a crash, as data.
+	Quoted evidence.Lines
 	// Messages has the IDs of the proving messages, for one of Raft's rules.
 	Messages []int
 	// Advice names the cause of a wrong reaction, or of a stall if its figures show that.

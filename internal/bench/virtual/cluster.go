@@ -133,7 +133,8 @@ func (c *Cluster) Do(a Action) (bool, error) {
 	c.times = append(c.times, c.now)
 	if e, ok := errors.AsType[*NodeError](err); ok && e.Problem == Exited {
 		c.crash = &Finding{
-			Rule: RuleCrash, Text: e.Node + " " + e.Text, After: len(c.actions), Proof: e.Stderr,
+			Rule: RuleCrash, Text: e.Node + " " + e.Text, After: len(c.actions),
+			Proof: e.Stderr.Strings(), Quoted: e.Stderr,
 		}
 		c.driver.stop(a.Node)
 		return true, nil

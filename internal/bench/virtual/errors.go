@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+
+	"maelraft/internal/bench/evidence"
 )
 
 // Problem is a way in which a program fails to run in virtual time.
@@ -29,13 +31,13 @@ type NodeError struct {
 	// Text completes a sentence whose subject is the node.
 	Text string
 	// Stderr quotes the node's stderr, if that may explain the problem.
-	Stderr []string
+	Stderr evidence.Lines
 }
 
 func (e *NodeError) Error() string {
 	text := "node " + e.Node + " " + e.Text
 	if len(e.Stderr) > 0 {
-		text += "\n" + strings.Join(e.Stderr, "\n")
+		text += "\n" + strings.Join(e.Stderr.Strings(), "\n")
 	}
 	return text
 }

@@ -13,6 +13,7 @@ import (
 	"maelraft/internal/bench/cluster/clock"
 	"maelraft/internal/bench/cluster/network"
 	"maelraft/internal/bench/cluster/protocol"
+	"maelraft/internal/bench/evidence"
 )
 
 const (
@@ -110,8 +111,9 @@ func (c *Cluster) awaitInit(ctx context.Context, id string, client *network.Clie
 	c.Net.CloseClient(client)
 	c.Net.AdmitPeers(id)
 	if kind, _ := protocol.AsString(r.Fields["type"]); kind != initOK {
-		return fmt.Errorf(`node %s answered init with %s instead of "init_ok".`+"\n%s",
-			id, protocol.Excerpt(r.Line), quoteText(p.log.quote()))
+		text := fmt.Sprintf(`node %s answered init with %s instead of "init_ok"`,
+			id, protocol.Excerpt(r.Line))
+		return &initError{text, p.log.quote(), nil}
 	}
 	return nil
 }
@@ -136,7 +138,7 @@ func (c *Cluster) diagnoseInit(p *process, client *network.Client, limit time.Du
 	if spent := p.processor(); spent >= limit/10 {
 		text += fmt.Sprintf(". It has used %.1f s of CPU time", spent.Seconds())
 	}
-	return timeoutError(text + ".\n" + quoteText(p.log.quote()))
+	return &initError{text, p.log.quote(), context.DeadlineExceeded}
 }
 
 // lostInitReply returns the error for a violation that, by Maelstrom's rules, has cost a node its
@@ -171,12 +173,18 @@ func (c *Cluster) flush(p *process, client *network.Client) error {
 	return nil
 }
 
-// timeoutError is an error that matches context.DeadlineExceeded.
-type timeoutError string
+// initError says why a node has not started, and quotes its stderr.
+type initError struct {
+	text  string
+	quote evidence.Lines
+	cause error // or nil
+}
 
-func (s timeoutError) Error() string { return string(s) }
+func (e *initError) Error() string { return e.text + ".\n" + quoteText(e.quote) }
 
-func (s timeoutError) Unwrap() error { return context.DeadlineExceeded }
+func (e *initError) Quoted() evidence.Lines { return e.quote }
+
+func (e *initError) Unwrap() error { return e.cause }
 
 // BufferError reports a node whose reply to init has no newline, or appears only after its stdin
 // is closed.

@@ -11,6 +11,7 @@ import (
 
 	"maelraft/internal/base/printable"
 	"maelraft/internal/bench/cluster/stderr"
+	"maelraft/internal/bench/evidence"
 )
 
 // echoLimit is how many bytes of a line on stderr are copied to the terminal.
@@ -82,7 +83,7 @@ func (l *errorLog) tail() []string {
 }
 
 // quote returns the lines that an error shows.
-func (l *errorLog) quote() []string {
+func (l *errorLog) quote() evidence.Lines {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.last.Quote()

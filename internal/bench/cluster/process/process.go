@@ -20,6 +20,7 @@ import (
 	"maelraft/internal/base/diagnose"
 	"maelraft/internal/bench/cluster/protocol"
 	"maelraft/internal/bench/cluster/stderr"
+	"maelraft/internal/bench/evidence"
 )
 
 // drainLimit is how long the bench waits for the rest of an exited node's stderr.
@@ -40,16 +41,13 @@ type CrashError struct {
 	// set-up. IsRefusal reports that it has done so before its first init_ok.
 	IsMisuse, IsRefusal bool
 
-	quote []string // of stderr; it may start before Tail
+	quote evidence.Lines // of stderr; it may start before Tail
 }
 
 // Error returns the node, its exit status, its last message, and its stderr: from the last
 // exception on, or else the end.
 func (e *CrashError) Error() string {
-	quote := e.quote
-	if quote == nil {
-		quote = stderr.QuoteLines(e.Tail)
-	}
+	quote := e.Quoted()
 	if e.IsRefusal {
 		return fmt.Sprintf("node %s refused to start (%s).\n%s", e.Node, e.Status, quoteText(quote))
 	}
@@ -58,8 +56,16 @@ func (e *CrashError) Error() string {
 		e.Node, e.Status, cmp.Or(e.Last, "none"), quoteText(quote))
 }
 
-func quoteText(lines []string) string {
-	return cmp.Or(strings.Join(lines, "\n"), "It wrote nothing to stderr")
+// Quoted implements evidence.Quoter.
+func (e *CrashError) Quoted() evidence.Lines {
+	if e.quote == nil {
+		return stderr.QuoteLines(e.Tail)
+	}
+	return e.quote
+}
+
+func quoteText(lines evidence.Lines) string {
+	return cmp.Or(strings.Join(lines.Strings(), "\n"), "It wrote nothing to stderr")
 }
 
 // Running is a started node: its three streams and functions to control it. It is either an

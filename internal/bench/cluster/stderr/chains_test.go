@@ -59,13 +59,13 @@ func TestInterleavedChainsCountOnce(t *testing.T) {
 
 // A handled exception is no cause of a crash, but the one that another was raised from is.
 func TestQuoteOfAChain(t *testing.T) {
-	last := lastException + ": node.py:6: TypeError: 2"
+	last := "Its last exception: node.py:6: TypeError: 2"
 	for link, want := range map[string][]string{
 		duringHandling: {last},
-		directCause:    {firstException + ": " + atLine4 + "KeyError: 1", last},
+		directCause:    {"Its first exception: " + atLine4 + "KeyError: 1", last},
 	} {
 		log := threadTrace("4", "KeyError: 1") + chained(link, "6", "TypeError: 2")
-		if got := Summary(quote(log, 100)); !slices.Equal(got, want) {
+		if got := Summary(quote(log, 100)).Strings(); !slices.Equal(got, want) {
 			t.Errorf("got %q", got)
 		}
 	}

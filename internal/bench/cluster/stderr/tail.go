@@ -7,20 +7,11 @@ import (
 	"strings"
 
 	"maelraft/internal/base/printable"
+	"maelraft/internal/bench/evidence"
 )
 
 // maxLine is how many bytes of a line a Tail keeps.
 const maxLine = 4 << 10
-
-// The headings of a quotation.
-const (
-	lastException  = "Its last exception"
-	firstException = "Its first exception"
-	lastLine       = "Its last line: "
-	fromException  = "Its stderr from the last exception on:"
-	// LastLines precedes a log without an exception, whose end matters most.
-	LastLines = "Its last stderr lines:"
-)
 
 // Tail keeps what is worth quoting of a process's stderr: the last lines, and the first and the
 // last exception. It reads all lines as they come, because a Go program that crashes may print
@@ -88,73 +79,68 @@ func (t *Tail) Flush() {
 }
 
 // Lines returns the last lines, safe to print.
-func (t *Tail) Lines() []string { return showAll("", t.lines) }
+func (t *Tail) Lines() []string { return showAll(t.lines) }
 
 // Quote returns the lines that an error shows of a node's stderr, or nil if that is empty. They
 // start with the last exception if there is one, and then end with a summary, which stays on the
 // screen however long the trace is.
-func (t *Tail) Quote() []string {
+func (t *Tail) Quote() evidence.Lines {
 	e := t.last
 	if e == nil {
 		return QuoteLines(t.Lines())
 	}
-	all := append([]string{fromException}, showAll("  ", e.lines)...)
+	all := evidence.Remarks("Its stderr from the last exception on:")
+	all = append(all, evidence.OfKind(evidence.LogLine, showAll(e.lines)...)...)
+	add := func(kind evidence.Kind, label, text string) {
+		all = append(all, evidence.Line{Kind: kind, Label: label, Text: text})
+	}
 	if rest := e.length - len(e.lines); rest > 0 {
-		all = append(all, "  ("+printable.Count(rest, "line follows", "lines follow")+")")
+		add(evidence.LogLine, "", "("+printable.Count(rest, "line follows", "lines follow")+")")
 	}
 	end := t.lines[len(t.lines)-1]
 	if e.gap > 0 && end != e.message && end != "" && end == strings.TrimLeft(end, " \t") {
-		all = append(all, lastLine+Show([]byte(end)))
+		add(evidence.LogGist, "Its last line: ", Show([]byte(end)))
 	}
 	if t.first.String() != e.String() { // one thread's panic often causes another's
-		all = append(all, firstException+": "+t.first.String())
+		add(evidence.LogSummary, "Its first exception: ", t.first.String())
 	}
-	heading := lastException
 	if e.hasEnded() { // it may have been caught
-		heading += fmt.Sprintf(" (%d lines before the end)", e.gap)
-	}
-	return append(all, heading+": "+e.String())
-}
-
-// IsSummary reports whether a line belongs to the summary that ends a quotation.
-func IsSummary(line string) bool {
-	return strings.HasPrefix(line, lastLine) || strings.HasPrefix(line, firstException) ||
-		strings.HasPrefix(line, lastException)
-}
-
-// Summary returns the summary that ends a quotation, or the whole quotation if it has none.
-func Summary(quotation []string) []string {
-	return quotation[max(0, slices.IndexFunc(quotation, IsSummary)):]
-}
-
-// QuoteLines returns the quotation of last lines that are safe to print, or nil if there are none.
-func QuoteLines(lines []string) []string {
-	if len(lines) == 0 {
-		return nil
-	}
-	all := []string{LastLines}
-	for _, line := range lines {
-		all = append(all, "  "+line)
+		label := fmt.Sprintf("Its last exception (%d lines before the end): ", e.gap)
+		add(evidence.LogSummary, label, e.String())
+	} else {
+		add(evidence.LogGist, "Its last exception: ", e.String())
 	}
 	return all
 }
 
-// Gist returns the most telling line of a text that ends with a quotation: the exception that has
-// ended the process, or else the last line.
-func Gist(lines []string) string {
-	for _, line := range slices.Backward(lines) {
-		for _, heading := range []string{lastException + ": ", lastLine} {
-			if gist, found := strings.CutPrefix(line, heading); found {
-				return gist
-			}
-		}
+// QuoteLines returns the quotation of last lines that are safe to print, or nil if there are none.
+func QuoteLines(lines []string) evidence.Lines {
+	if len(lines) == 0 {
+		return nil
 	}
-	return strings.TrimSpace(lines[len(lines)-1])
+	heading := evidence.OfKind(evidence.LogHeading, "Its last stderr lines:")
+	return append(heading, evidence.OfKind(evidence.LogLine, lines...)...)
 }
 
-func showAll(indent string, lines []string) (all []string) {
+// Summary returns the summary that ends a quotation, or the whole quotation if it has none.
+func Summary(quotation evidence.Lines) evidence.Lines {
+	return quotation[max(0, quotation.Index(evidence.LogSummary, evidence.LogGist)):]
+}
+
+// Gist returns the most telling line of a text that ends with a quotation: the exception that has
+// ended the process, or else the last line.
+func Gist(lines evidence.Lines) string {
+	for _, l := range slices.Backward(lines) {
+		if l.Kind == evidence.LogGist {
+			return l.Text
+		}
+	}
+	return strings.TrimSpace(lines[len(lines)-1].String())
+}
+
+func showAll(lines []string) (all []string) {
 	for _, line := range lines {
-		all = append(all, indent+Show([]byte(line)))
+		all = append(all, Show([]byte(line)))
 	}
 	return all
 }

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"unicode"
+
+	"maelraft/internal/bench/evidence"
 )
 
 const logLine = `2026/01/02 10:11:12 Sent {"body":{"type":"error","text":"panic: no"}}` + "\n"
@@ -78,7 +80,7 @@ stack backtrace:
 }
 
 // quote returns the quotation of a text that is written in pieces of the given size.
-func quote(text string, size int) []string {
+func quote(text string, size int) evidence.Lines {
 	var tail Tail
 	for piece := range slices.Chunk([]byte(text), size) {
 		_, _ = tail.Write(piece)
@@ -90,8 +92,8 @@ func quote(text string, size int) []string {
 func TestQuoteStartsAtTheException(t *testing.T) {
 	for want, trace := range traces {
 		got := quote(strings.Repeat(logLine, 100)+trace, 7)
-		if start, _, _ := strings.Cut(trace, "\n"); Gist(got) != want || got[1] != "  "+start {
-			t.Errorf("want %s, got\n%s", want, strings.Join(got, "\n"))
+		if start, _, _ := strings.Cut(trace, "\n"); Gist(got) != want || got[1].String() != "  "+start {
+			t.Errorf("want %s, got\n%s", want, strings.Join(got.Strings(), "\n"))
 		}
 	}
 }
@@ -105,7 +107,7 @@ func TestQuoteWithoutException(t *testing.T) {
 
 func TestCaughtExceptionIsNotTheGist(t *testing.T) {
 	got := quote(goPanic+strings.Repeat(logLine, 100)+"no handler\n", 100)
-	last := got[len(got)-1]
+	last := got[len(got)-1].String()
 	if Gist(got) != "no handler" || !strings.Contains(last, "(101 lines before the end): main.go") {
 		t.Errorf("got %q", got)
 	}
@@ -114,7 +116,7 @@ func TestCaughtExceptionIsNotTheGist(t *testing.T) {
 func TestQuoteHasTheFirstExceptionToo(t *testing.T) {
 	got := quote("thread 'a' panicked at a.rs:1:2:\nno key\n"+logLine+
 		"thread 'main' panicked at a.rs:9:2:\nPoisonError\n", 100)
-	if got[len(got)-2] != firstException+": a.rs:1: panic: no key" {
+	if got[len(got)-2].String() != "Its first exception: a.rs:1: panic: no key" {
 		t.Errorf("got %q", got)
 	}
 }
@@ -126,7 +128,7 @@ func FuzzTail(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		got := quote(text, 1)
 		if !slices.Equal(got, quote(text, 1<<20)) || len(got) > TailLines+5 ||
-			strings.ContainsFunc(strings.Join(got, ""), unicode.IsControl) {
+			strings.ContainsFunc(strings.Join(got.Strings(), ""), unicode.IsControl) {
 			t.Errorf("got %q", got)
 		}
 	})

@@ -168,7 +168,7 @@ func TestInvalidLoadShowsItsAnomaly(t *testing.T) {
 	r := passing(s)
 	a := checker.Anomaly{Name: "nonlinearizable", Story: evidence.Remarks("cas of key 3")}
 	r.Checked.Strict.Add(a)
-	r.Findings = []result.Finding{{Anomaly: &a, Evidence: a.Story.Strings(), Advice: "compare"}}
+	r.Findings = []result.Finding{{Anomaly: &a, Evidence: a.Story, Advice: "compare"}}
 	g := s.Check(Load, r, nil)
 	if !strings.Contains(g[0].Found, "cas of key 3") || s.Hints(g, r)[0] != "compare" {
 		t.Errorf("%+v", g)

@@ -9,6 +9,7 @@ import (
 
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/cluster/protocol"
+	"maelraft/internal/bench/evidence"
 	"maelraft/internal/bench/figures"
 	"maelraft/internal/bench/result"
 )
@@ -123,7 +124,7 @@ func TestHintsFollowWhatTheBenchSaw(t *testing.T) {
 		r := passing(s)
 		r.Scenarios[0].Reached = false
 		r.Findings = []result.Finding{
-			{Scenario: &r.Scenarios[0], Evidence: []string{"n0 sent nothing"}, Advice: c.advice},
+			{Scenario: &r.Scenarios[0], Evidence: evidence.Remarks("n0 sent nothing"), Advice: c.advice},
 		}
 		g := s.Check(Scenarios, r, c.failure)
 		isShown := strings.Contains(failures(g), "n0 sent nothing")

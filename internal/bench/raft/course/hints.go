@@ -113,5 +113,5 @@ func generalAdvice(r result.Result) string {
 
 // withEvidence returns a text with the evidence of a finding below it.
 func withEvidence(text string, f result.Finding) string {
-	return strings.Join(append([]string{text}, f.Evidence...), "\n")
+	return strings.Join(append([]string{text}, f.Evidence.Strings()...), "\n")
 }

@@ -16,6 +16,7 @@ import (
 	"maelraft/internal/bench/cluster/network"
 	"maelraft/internal/bench/cluster/stderr"
 	"maelraft/internal/bench/diagnosis"
+	"maelraft/internal/bench/evidence"
 	"maelraft/internal/bench/faults"
 	"maelraft/internal/bench/figures"
 	"maelraft/internal/bench/judge"
@@ -176,7 +177,7 @@ func (r *Run) describeOwn(findings []result.Finding) {
 		for i := range findings {
 			if f := &findings[i]; isOwn && f.Subject.Is(about) {
 				f.Name = own.Rule
-				f.Evidence = own.Proof
+				f.Evidence = evidence.Remarks(own.Proof...)
 				f.Advice = own.Advice
 			}
 		}

@@ -64,8 +64,8 @@ func (r *Run) Outcome(brief bool) []string {
 		return nil
 	}
 	lines := r.ending(f)
-	if brief {
-		lines = slices.Concat(lines[:1], stderr.Summary(lines[1:]))
+	if brief && f.Rule == virtual.RuleCrash {
+		lines = slices.Concat(lines[:1], stderr.Summary(f.Quoted).Strings())
 	}
 	for i := range lines[1:] {
 		lines[1+i] = "  " + lines[1+i]
