@@ -16,7 +16,6 @@ import (
 	"maelraft/internal/bench/judge"
 	"maelraft/internal/bench/options"
 	"maelraft/internal/bench/result"
-	"maelraft/internal/bench/result/wording"
 	"maelraft/internal/bench/series/exit"
 	"maelraft/internal/bench/summary"
 	"maelraft/internal/bench/terminal"
@@ -122,8 +121,8 @@ func (r CheckResult) answer() summary.Answer {
 			"%s's rules accept this history. With --maelstrom-quirks, "+
 				"they determine the verdict and the exit code.", cmp.Or(h.Tool, "Maelstrom")))
 	}
-	for _, note := range h.Notes { // a wrong choice of the key may be the whole cause
-		if r.Verdict != checker.Valid && wording.IsAboutKeys(note) {
+	for _, note := range h.KeyNotes { // a wrong choice of the key may be the whole cause
+		if r.Verdict != checker.Valid {
 			a.Notes = append(a.Notes, "Check the key: "+note+".")
 		}
 	}

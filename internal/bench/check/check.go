@@ -29,6 +29,8 @@ type Result struct {
 
 	File  string
 	Notes []string
+	// KeyNotes are those of them that doubt the choice of the registers' keys.
+	KeyNotes []string
 	// NotChecked is what the test of a stored run has not covered.
 	NotChecked []result.Unchecked
 	Tool       string // whose verdict the official one is, if not Maelstrom's
@@ -118,6 +120,7 @@ func (s Source) Check(ctx context.Context, opts Options) (Result, error) {
 		return Result{}, err
 	}
 	r.Notes, r.Unserved, r.NullLists = h.Remarks, judge.CountUnserved(h), judge.CountNullLists(h)
+	r.KeyNotes = h.KeyRemarks
 	r.Figures.Operations, r.Figures.ByFunction = figures.Count(h.Ops)
 	r.Explained = diagnosis.NameKills(h, summary.FirstFinding(r.Result))
 	if s.run != nil && !opts.Raft && !opts.hasOtherModels(h) {

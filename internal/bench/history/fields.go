@@ -8,8 +8,6 @@ import (
 	"strings"
 
 	"github.com/tidwall/gjson"
-
-	"maelraft/internal/bench/result/wording"
 )
 
 // This file handles the fields of an event that Jepsen does not define. One of them may be the key.
@@ -203,8 +201,7 @@ func (r *Reader) applyKeyField() *FileError {
 	name, isRegisters := strings.ToLower(r.KeyField), r.Workload == registers
 	if name == "" && isRegisters && r.isKeyedByK() {
 		name = "k"
-		r.remarks = append(r.remarks,
-			`the field "k" is taken as the key; if it is not, use `+wording.KeyFlag+" "+noKeyField)
+		r.remarkOnKeys(`the field "k" is taken as the key; if it is not, use --key-field ` + noKeyField)
 	}
 	switch {
 	case name == noKeyField:
@@ -260,6 +257,11 @@ func (r *Reader) possibleKeys(oneObject bool) (names []string) {
 	return names
 }
 
+// remarkOnKeys says how the keys of the registers were chosen.
+func (r *Reader) remarkOnKeys(text string) {
+	r.remarks, r.keyRemarks = append(r.remarks, text), append(r.keyRemarks, text)
+}
+
 func (r *Reader) remarkOnPossibleKeys() {
 	oneRegister := r.Workload == registers && r.dialect.keyless
 	names := r.possibleKeys(oneRegister || slices.Contains(keylessWorkloads, r.Workload))
@@ -267,11 +269,11 @@ func (r *Reader) remarkOnPossibleKeys() {
 		return
 	}
 	ifSo := "check each key's operations in a file of their own " +
-		"(if not, use " + wording.KeyFlag + " " + noKeyField + ")"
+		"(if not, use --key-field " + noKeyField + ")"
 	if oneRegister {
-		ifSo = "name it with " + wording.KeyFlag
+		ifSo = "name it with --key-field"
 	}
-	r.remarks = append(r.remarks, fmt.Sprintf(
+	r.remarkOnKeys(fmt.Sprintf(
 		"further fields are ignored; if %s is a key, the verdict does not hold: %s",
 		strings.Join(names[:min(len(names), maxListedFields)], " or "), ifSo))
 }

@@ -207,6 +207,8 @@ type History struct {
 	FinalWrites []*Op
 	// Remarks tell the user which assumptions were made while reading the file.
 	Remarks []string
+	// KeyRemarks are those of them that doubt the choice of the registers' keys.
+	KeyRemarks []string
 	// Incomplete says why the end of the history is missing, or is "". An incomplete history may
 	// prove an anomaly, but it must not be called valid.
 	Incomplete string

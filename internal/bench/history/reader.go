@@ -29,18 +29,19 @@ type Reader struct {
 	// set it before Read.
 	KeyField string
 
-	file      *os.File // nil unless Open created the Reader
-	events    events
-	hasHeader bool
-	ahead     []*lineEvent // all events of a file without a header
-	dialect   dialect
-	guess     guess
-	last      Moment // of the last event that was added
-	index     int    // the index that the file gives to that event
-	open      map[Process]pendingOp
-	ops       []*Op
-	notes     []Note
-	remarks   []string
+	file       *os.File // nil unless Open created the Reader
+	events     events
+	hasHeader  bool
+	ahead      []*lineEvent // all events of a file without a header
+	dialect    dialect
+	guess      guess
+	last       Moment // of the last event that was added
+	index      int    // the index that the file gives to that event
+	open       map[Process]pendingOp
+	ops        []*Op
+	notes      []Note
+	remarks    []string
+	keyRemarks []string // see History.KeyRemarks
 
 	lacksTime        bool   // an event has no time
 	clientLacksTime  bool   // that event is not a note
@@ -326,6 +327,7 @@ func (r *Reader) finish() *History {
 	h := &History{
 		Header: r.Header, Ops: r.ops, Notes: r.notes, Foreign: r.Foreign,
 		Remarks: append(r.dialectRemarks(), r.remarks...), Incomplete: r.missingEnd(),
+		KeyRemarks: r.keyRemarks,
 	}
 	h.splitFinalWrites()
 	if r.events.cut {

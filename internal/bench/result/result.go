@@ -83,6 +83,8 @@ type Result struct {
 	// StoreErrors says which files and links of the store could not be written. Each text starts
 	// with the name of the file.
 	StoreErrors []string `json:"store_errors,omitempty"`
+	// PageError is the one of them that is about the report, or "".
+	PageError string `json:"-"`
 }
 
 // HasLeader reports whether the nodes are assumed to have a leader. Otherwise majorities and

@@ -20,7 +20,6 @@ import (
 	"maelraft/internal/bench/page"
 	"maelraft/internal/bench/result"
 	"maelraft/internal/bench/result/resultfile"
-	"maelraft/internal/bench/result/wording"
 	"maelraft/internal/bench/store/safefile"
 	"maelraft/internal/bench/summary"
 	"maelraft/internal/bench/terminal"
@@ -63,12 +62,17 @@ func (d *Dir) Record(file string, err error) {
 	if err == nil {
 		return
 	}
-	text := wording.StoreError(file, err)
+	text := describeError(file, err)
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if !slices.Contains(d.errors, text) {
 		d.errors = append(d.errors, text)
 	}
+}
+
+// describeError starts with the name of the file, as result.Result.StoreErrors promises.
+func describeError(file string, err error) string {
+	return fmt.Sprintf("%s could not be written: %v", file, err)
 }
 
 // Errors describes what could not be written.
@@ -194,7 +198,11 @@ func (d *Dir) WriteResult(story *result.Story, r *result.Result, document any) {
 	}
 	r.StoreErrors = d.Errors()
 	if story != nil {
-		written(result.PageFile, page.Write(d.Path, *story))
+		err := page.Write(d.Path, *story)
+		written(result.PageFile, err)
+		if err != nil {
+			r.PageError = describeError(result.PageFile, err)
+		}
 	}
 	text, err := json.MarshalIndent(document, "", "  ")
 	if err == nil {

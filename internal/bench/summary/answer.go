@@ -3,11 +3,11 @@
 package summary
 
 import (
+	"cmp"
 	"path/filepath"
 
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/result"
-	"maelraft/internal/bench/result/wording"
 )
 
 // Answer is the block that ends the output of a test or of a series of tests. On a terminal it is
@@ -50,10 +50,5 @@ func FirstFinding(r result.Result) result.Finding { return HeadlineOf(r).Finding
 
 // PagePath returns the path of the report, or why there is none.
 func PagePath(r result.Result) string {
-	for _, text := range r.StoreErrors {
-		if wording.IsStoreErrorOf(text, result.PageFile) {
-			return text
-		}
-	}
-	return filepath.Join(r.Store, result.PageFile)
+	return cmp.Or(r.PageError, filepath.Join(r.Store, result.PageFile))
 }

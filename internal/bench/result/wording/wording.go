@@ -28,21 +28,6 @@ func RuleOf(text string) string {
 	return subject.ReleasedRule(text)
 }
 
-// KeyFlag is in each remark on a history that says how the keys of its registers were chosen.
-const KeyFlag = "--key-field"
-
-// IsAboutKeys reports whether a remark on a history is one of those.
-func IsAboutKeys(remark string) bool { return strings.Contains(remark, KeyFlag) }
-
-// StoreError says that a file of the store could not be written. The documentation of
-// result.Result.StoreErrors promises that the text starts with the name.
-func StoreError(file string, err error) string {
-	return fmt.Sprintf("%s could not be written: %v", file, err)
-}
-
-// IsStoreErrorOf reports whether a text of StoreError is about a file.
-func IsStoreErrorOf(text, file string) bool { return strings.HasPrefix(text, file) }
-
 // QuantileName returns the name of the figure for a quantile of a measurement.
 func QuantileName(measurement string, q float64) string { return fmt.Sprint(measurement, " ", q) }
 

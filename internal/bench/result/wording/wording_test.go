@@ -1,7 +1,6 @@
 package wording
 
 import (
-	"errors"
 	"strings"
 	"testing"
 )
@@ -16,13 +15,6 @@ func TestRuleOfMalformedReply(t *testing.T) {
 		if got := RuleOf(text); got != rule {
 			t.Errorf("%s: got %q", text, got)
 		}
-	}
-}
-
-func TestFileOfStoreError(t *testing.T) {
-	text := StoreError("results.json", errors.New("report.html is in the way"))
-	if !IsStoreErrorOf(text, "results.json") || IsStoreErrorOf(text, "report.html") {
-		t.Error(text)
 	}
 }
 
