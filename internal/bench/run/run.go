@@ -251,6 +251,7 @@ func (b *bench) clusterConfig() process.Config {
 			ShowSent:     t.Output.LogNetSend, ShowReceived: t.Output.LogNetRecv,
 		},
 		LogDir: b.dir.File(store.LogsDir), LogLimit: t.Output.LogLimit,
+		TimesDir: b.dir.File(store.TimesDir),
 		DataFlag: nodes.DataFlag, DataDir: b.dir.File(store.DataDir),
 		RunFlag: nodes.RunFlag, Run: filepath.Base(b.evidence.Dir),
 		MaxRSS: nodes.MaxRSS, NoServices: nodes.NoServices, MustRead: t.Rules.Raft,

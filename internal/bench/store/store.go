@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"maelraft/internal/bench/checker"
+	"maelraft/internal/bench/cluster/stderr"
 	"maelraft/internal/bench/history"
 	"maelraft/internal/bench/page"
 	"maelraft/internal/bench/result"
@@ -29,7 +30,8 @@ import (
 const (
 	HistoryFile = "history.jsonl"
 	FaultsFile  = "faults.txt"
-	LogsDir     = "node-logs"
+	LogsDir     = stderr.LogsDir
+	TimesDir    = stderr.TimesDir
 	DataDir     = "node-data"
 	LatestLink  = "latest"
 )

@@ -46,6 +46,8 @@ type Config struct {
 	// LogDir gets what nodes print on stderr, up to LogLimit bytes of each.
 	LogDir   string
 	LogLimit int64
+	// TimesDir, if set, gets the arrival times of the lines in LogDir.
+	TimesDir string
 	// If DataFlag is set, each node gets that flag with its own directory in DataDir. If RunFlag is
 	// set, each node gets that flag with Run, the name of the test run.
 	DataFlag, DataDir string
@@ -122,7 +124,11 @@ func (c *Cluster) Restart(id string) error {
 
 // storeLog stores the stderr of a process.
 func (c *Cluster) storeLog(p *process) {
-	if err := p.log.read(p.Stderr); err != nil && c.LogFailed != nil {
+	var timesErr error
+	if c.TimesDir != "" {
+		timesErr = p.log.openTimes(c.TimesDir)
+	}
+	if err := cmp.Or(p.log.read(p.Stderr), timesErr); err != nil && c.LogFailed != nil {
 		c.LogFailed(p.id, err)
 	}
 }

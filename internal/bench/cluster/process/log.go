@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
 	"sync"
 	"sync/atomic"
 
@@ -20,6 +21,7 @@ const echoLimit = 64 << 10
 // errorLog stores a node's stderr.
 type errorLog struct {
 	file   *os.File
+	times  *os.File // has the arrival times of its lines, or is nil
 	stored stderr.Log
 	echo   io.Writer // gets a copy, or nil
 	node   string
@@ -45,9 +47,23 @@ func openLog(node, path string, limit int64, echo io.Writer) (*errorLog, error) 
 	return l, nil
 }
 
+// openTimes makes the log append the arrival times of its lines to a file in dir.
+func (l *errorLog) openTimes(dir string) (err error) {
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return err
+	}
+	path := filepath.Join(dir, l.node+".txt")
+	l.times, err = os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o644)
+	if err == nil {
+		l.stored.Times = l.times
+	}
+	return err
+}
+
 // read copies stderr until it ends. It returns an error if the file could not be written.
 func (l *errorLog) read(r io.Reader) error {
 	defer close(l.done)
+	defer l.times.Close() // it is not buffered
 	// One more byte shows add that the line is too long.
 	keep := func(have, more int) int { return min(more, echoLimit+1-have) }
 	if rest := readLines(io.TeeReader(r, &l.stored), keep, l.add); len(rest) > 0 {

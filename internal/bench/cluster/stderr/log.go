@@ -2,6 +2,7 @@ package stderr
 
 import (
 	"io"
+	"time"
 
 	"maelraft/internal/base/size"
 )
@@ -10,15 +11,18 @@ import (
 // safe for concurrent use.
 type Log struct {
 	To io.Writer
+	// Times, if set, receives a line for each Arrival.
+	Times io.Writer
 	// Limit is how many bytes are stored. Option names the flag that sets it, if there is one.
 	Limit  int64
 	Option string
 	// Size is how many bytes the log has. Above Limit, it already ends with the note on that.
 	Size int64
-	// Err is the first error of To, after which nothing is written.
+	// Err is the first error of To or Times, after which nothing is written.
 	Err error
 
-	inLine bool // the last line has no newline yet
+	inLine  bool      // the last line has no newline yet
+	arrived time.Time // of the last Arrival
 }
 
 // Write never fails, because a node blocks unless its stderr is read.
@@ -58,6 +62,7 @@ func (l *Log) put(text []byte) {
 		return
 	}
 	_, l.Err = l.To.Write(text)
+	l.recordArrival()
 	l.Size += int64(len(text))
 	l.inLine = text[len(text)-1] != '\n'
 }
