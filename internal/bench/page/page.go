@@ -98,6 +98,7 @@ type chartData struct {
 	Cases     []caseData           `json:"cases"`
 	Course    *courseData          `json:"course"`
 	Player    playerData           `json:"player"`
+	Stderr    stderrData           `json:"stderr"`
 }
 
 // JSON returns the data for a script element. The encoder escapes <, > and &, so the text cannot
@@ -223,6 +224,7 @@ func (p *view) addMessages(s result.Story) (err error) {
 			p.Captions = append(p.Captions, m)
 		}
 	}
+	p.Data.Stderr = newStderr(s, stderrFoci(p.Data.Player))
 	if a := picture(s.Result); a != nil {
 		p.PictureLarge = len(a.Page) > min(maxPicture, maxPlayerBytes-player.size)
 		if !p.PictureLarge {
@@ -243,7 +245,7 @@ func pictureHeight(a *checker.Anomaly) int {
 
 // addCode adds the style sheets and the scripts. They are embedded files, and therefore trusted.
 func (p *view) addCode() error {
-	style, styleErr := joinFiles("style.css", "player/player.css", "narrow.css")
+	style, styleErr := joinFiles("style.css", "player/player.css", "player/stderr.css", "narrow.css")
 	charts, chartsErr := joinFiles(reportScripts...)
 	player, playerErr := playerScript()
 	p.Style, p.Script, p.PlayerScript = template.CSS(style), template.JS(charts), template.JS(player)

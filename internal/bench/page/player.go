@@ -213,7 +213,7 @@ func playerNote(s result.Story, r *recording) string {
 var playerModules = []string{
 	"dom", "recording", "raft", "timers", "progress", "values", "focus", "playback", "describe",
 	"json", "operations", "bodies", "ring", "labels", "beside", "flights", "cluster", "key",
-	"logs", "panels", "timeline", "controls", "main",
+	"logs", "panels", "stderr", "timeline", "controls", "main",
 }
 
 // playerScript joins the player's modules into one, because a page that is a single file cannot

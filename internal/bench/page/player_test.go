@@ -383,7 +383,7 @@ func TestPageOfManyMessages(t *testing.T) {
 	s, messages := busyStory()
 	s.Messages = strings.NewReader(messages)
 	text := pageText(t, s)
-	if len(text) > 8_000_000 || strings.Contains(text, "too long for one page") {
+	if len(text)+maxStderrBytes > 8_000_000 || strings.Contains(text, "too long for one page") {
 		t.Errorf("the page has %d bytes, or lacks messages", len(text))
 	}
 }

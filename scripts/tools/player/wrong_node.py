@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A node for report.test.js, in Python because that starts faster than Node.js.
+"""A node for the browser tests, in Python because that starts faster than Node.js.
 
 It acknowledges every change, stores none, and reads a value that no client writes. So a test of it
 is invalid however the operations are timed. Lost values alone would not do: on a busy machine, they
@@ -42,6 +42,7 @@ def main() -> None:
         me, request = message["dest"], message["body"]
         if request["type"] == "gossip":
             continue
+        print("</script><img src=x onerror=alert(1)>", request, file=sys.stderr, flush=True)
         for peer in peers:
             send(me, peer, {"type": "gossip"})  # for the charts of messages
         if request["type"] == "init":

@@ -10,6 +10,7 @@ import { drawClients, drawMark, drawMessages } from './panels.js';
 import { Playback } from './playback.js';
 import { readRecording } from './recording.js';
 import { SMALL_CLUSTER } from './ring.js';
+import { drawStderr, fillStderr } from './stderr.js';
 import { drawTimeline } from './timeline.js';
 
 // A longer gap between frames, as in a hidden tab, does not skip a part of the run.
@@ -17,6 +18,7 @@ const MAX_FRAME = 100;
 
 /** @param {Playback} playback */
 function drawPlayer(playback) {
+  drawStderr(playback.time);
   setText(part('clock'), seconds(playback.time));
   setText(part('situation'), describeSituation(playback));
   drawMark(playback);
@@ -40,6 +42,7 @@ function startPlayer() {
   document.documentElement.style.setProperty('--logs', String(logs));
   frame.hidden = false;
   drawKey(playback);
+  fillStderr(charts.stderr);
 
   /** @type {number | undefined} the time of the last frame; undefined if none is scheduled */
   let lastFrame;
