@@ -19,7 +19,7 @@ type shownFinding struct {
 	result.Finding
 	// Remarks say how often or when it happened, and what it means for the verdict.
 	Remarks []string
-	// Leads is set if the text, the evidence and the advice stand beside the verdict.
+	// Leads is set if the text, the evidence and the advice also stand beside the verdict.
 	Leads bool
 	Table *checker.Table
 	// Case is the index of its diagram in chartData.Cases, and Mark that of its mark in the player.

@@ -17,7 +17,7 @@ const staleAdvice = "seq-kv may answer a read with an old value. Before the read
 	"cause, because n0 and n2 ended with the whole sum, and every cas that seq-kv acknowledged " +
 	"belongs to an add that the node acknowledged too."
 
-// failWith makes a story invalid. Its first finding has advice and eight lines of evidence.
+// failWith makes a story invalid. Its first finding has advice and ten lines of evidence.
 func failWith(s *result.Story, anomalies ...checker.Anomaly) {
 	var causes result.Causes
 	for _, a := range anomalies {
@@ -28,7 +28,7 @@ func failWith(s *result.Story, anomalies ...checker.Anomaly) {
 	s.Result.Conclude(causes)
 	first := &s.Result.Findings[0]
 	first.Advice = staleAdvice
-	for i := range 8 {
+	for i := range 10 {
 		first.Evidence = append(first.Evidence, evidence.Remarkf(
 			`line %d: n1 sent seq-kv {"type":"read","key":"sum"}, and got {"type":"read_ok","value":7}`, i))
 	}
@@ -96,7 +96,7 @@ func failedStageStory() result.Story {
 	return s
 }
 
-// The page has each finding once and in order, and the first beside the verdict.
+// The page has each finding once and in order, and repeats the first beside the verdict.
 func TestPageSaysEachFindingOnce(t *testing.T) {
 	t.Parallel()
 	s := counterStory()
@@ -107,9 +107,15 @@ func TestPageSaysEachFindingOnce(t *testing.T) {
 	s.Result.Findings = append(s.Result.Findings,
 		result.Finding{Text: "A third.", Evidence: evidence.Remarks("its evidence"), Advice: "Its advice."})
 	text, _, _ := strings.Cut(pageText(t, s), "<script")
+	header, text, _ := strings.Cut(text, "</header>")
+	for _, want := range []string{"A final read lacks", staleAdvice, "line 7:"} {
+		if strings.Count(header, want) != 1 {
+			t.Errorf("the verdict lacks %q, or repeats it", want)
+		}
+	}
 	at := 0
 	for _, want := range []string{
-		"A final read lacks", staleAdvice, "line 7:", "</header>", "<h2>What is wrong",
+		"<h2>What is wrong", "A final read lacks", "line 7:", staleAdvice,
 		"The nodes differ.", "A third.", "its evidence", "Its advice.",
 	} {
 		if n := strings.Count(text, want); n != 1 || strings.Index(text, want) < at {

@@ -26,7 +26,7 @@ for (const address of [...INVALID, ...OTHERS]) {
     const page = await openPlayer(browser, t, address);
     await assertFitsBothScreens(page);
     if (INVALID.includes(address)) {
-      await assertOnFirstScreen(page, ['.first .advice', '.first li:nth-child(8)']);
+      await assertOnFirstScreen(page, ['.first .advice', '.first li:nth-child(10)']);
     }
     for (let i = 0; i < 10; i++) await page.keyboard.press('PageDown');
     await page.keyboard.press('ArrowLeft');
