@@ -16,7 +16,7 @@ const (
 	// exampleSteps limits the shrinking of an example.
 	exampleSteps = 3 * second
 	// explainLines is how many operations an explanation lists at most.
-	explainLines = 12
+	explainLines = 24
 )
 
 const wrongCodeMeaning = "The values are linearizable, but an error code is wrong. A read or cas " +
@@ -50,57 +50,62 @@ func explainUndecided(ops []*Access, cause error) string {
 		"unknown outcome. Run the test with %s", cause, len(ops), concurrent, unknown, remedy)
 }
 
-// explain describes the violation. The operation at fault is the last one of the description, even
-// if there are no steps to shrink it. The last line of the story is the conclusion.
+// explain describes the violation. The culprit is the last of the Ops, even if there are no steps
+// to shrink the example. The last line of the story is the conclusion.
 func (v *violation) explain(key int, ops []*Access, q *quota) checker.Anomaly {
-	var p *problem
-	var heading, conclusion string
-	unlisted := 0
-	var shown []*Access
+	var e example
+	heading := fmt.Sprintf("key %d:", key)
 	if v.reason != "" {
-		shown = append(slices.Clone(v.evidence), v.culprit)
-		slices.SortStableFunc(shown, byInvocation)
-		p = everything.problem(shown, v.reading)
-		if p.solve(q).culprit != v.culprit {
-			// A cas among the evidence fails without its context, and the picture would blame it.
-			p = v.shrink(ops, q).problem(ops, v.reading)
-		}
-		heading, conclusion = fmt.Sprintf("key %d:", key), v.reason
+		e = v.directExample()
 	} else {
-		w := v.shrink(ops, q)
-		p = w.problem(ops, v.reading)
-		for _, s := range p.register.steps {
-			shown = append(shown, s.access)
-		}
-		heading, conclusion = w.heading(key), "no order of these explains "+v.culprit.mention()
-		unlisted = len(p.unknown)
+		e = v.searchedExample(ops, q)
+		heading = e.heading(key)
 	}
 	found := checker.Anomaly{
-		Name: v.name(), Story: evidence.Remarks(heading), Page: p.draw(),
+		Name: v.name(), Story: evidence.Remarks(heading), Page: e.picture(v.reading).draw(),
 	}
-	for _, o := range lastOps(shown, maxDrawn, v.culprit) {
+	for _, o := range lastOps(e.listed, maxDrawn, v.culprit) {
 		found.Ops = append(found.Ops, o.Op)
+		if slices.Contains(e.blamed, o) {
+			found.Blamed = append(found.Blamed, o.Op)
+		}
 	}
-	if left := len(shown) - explainLines; left > 0 {
+	if left := len(e.listed) - explainLines; left > 0 {
 		found.Story = append(found.Story, evidence.Remarkf("(%d earlier operations)", left))
 	}
-	for _, o := range lastOps(shown, explainLines, v.culprit) {
-		found.Story = append(found.Story, evidence.Remarks(formatAccess(o))...)
+	shown := lastOps(e.listed, explainLines, v.culprit)
+	slices.SortStableFunc(shown, byInvocation)
+	for _, o := range shown {
+		found.Story = append(found.Story, evidence.Of(o.Op, "%s", formatAccess(o)))
 	}
-	if unlisted > 0 {
-		found.Story = append(found.Story, evidence.Remarkf(
-			"(and %d that may take effect at any time: unknown, or partly outside)", unlisted))
+	found.Story = append(found.Story, evidence.Remarks(v.conclude(e.blamed)...)...)
+	return found
+}
+
+// conclude says what is wrong. It names the culprit alone only if nothing else is blamed.
+func (v *violation) conclude(blamed []*Access) []string {
+	var text string
+	switch {
+	case v.wrongCode && len(blamed) == 1:
+		return []string{dueCode(v.culprit)}
+	case v.reason != "":
+		text = v.reason
+	case len(blamed) == 1:
+		text = "no order of these explains " + v.culprit.mention()
+	case len(blamed) == 2:
+		text = fmt.Sprintf("%q contradicts %q", blamed[0].describe(), blamed[1].describe())
+	default:
+		text = "no order of these explains all their results"
 	}
 	if v.wrongCode {
-		conclusion = dueCode(v.culprit)
+		return []string{text, dueCode(v.culprit)}
 	}
-	found.Story = append(found.Story, evidence.Remarks(conclusion)...)
-	return found
+	return []string{text}
 }
 
 func (w window) heading(key int) string {
 	if w.initial == absent {
-		return fmt.Sprintf("key %d, from its first operation on:", key)
+		return fmt.Sprintf("key %d, which starts without a value:", key)
 	}
 	return fmt.Sprintf("key %d, whatever its value was before:", key)
 }

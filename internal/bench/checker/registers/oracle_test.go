@@ -3,10 +3,12 @@ package registers
 import (
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/checker/oracletest"
+	"maelraft/internal/bench/evidence"
 	"maelraft/internal/bench/history"
 	"maelraft/internal/testkit/short"
 	"maelraft/internal/testkit/testseed"
@@ -115,4 +117,50 @@ func TestWindowsAgainstOracle(t *testing.T) {
 	if found == 0 {
 		t.Error("no invalid window was found")
 	}
+}
+
+// The listed operations are not linearizable, even with all those of unknown outcome. They
+// include a source of each value that was read, and the picture has them all. An operation is blamed
+// alone only if it is impossible without the results of the other reads.
+func TestListedOperationsContradictEachOther(t *testing.T) {
+	t.Parallel()
+	draws := rand.New(rand.NewPCG(testseed.Get(t), 0))
+	for range max(short.Runs(5000), 1000) {
+		ops := drawHistory(draws)
+		for _, a := range check(ops).Strict.Anomalies {
+			if fault := faultOfExample(ops, a); fault != "" {
+				t.Fatalf("%s:\n%s\n%v", fault, strings.Join(a.Story.Strings(), "\n"), ops)
+			}
+		}
+	}
+}
+
+func faultOfExample(ops []*Access, a checker.Anomaly) string {
+	var listed, unknown []*Access
+	for _, o := range ops {
+		if slices.ContainsFunc(a.Story, func(l evidence.Line) bool { return l.Op == o.Op }) {
+			listed = append(listed, o)
+		} else if o.Op.Outcome == history.Info {
+			unknown = append(unknown, o)
+		}
+	}
+	for _, o := range listed {
+		isSource := func(w *Access) bool { return w.mayChange() && w.To == o.To }
+		isRead := o.F == Read && o.Op.Outcome == history.OK
+		switch {
+		case isRead && slices.ContainsFunc(ops, isSource) && !slices.ContainsFunc(listed, isSource):
+			return "a read lacks its write"
+		case !strings.Contains(a.Page, o.describe()):
+			return "the picture lacks " + o.describe()
+		}
+	}
+	if isLinearizable(slices.Concat(listed, unknown), strict) {
+		return "the listed operations are linearizable"
+	}
+	isOtherResult := func(o *Access) bool { return !o.mayChange() && o.Op != a.Blamed[0] }
+	alone := slices.DeleteFunc(slices.Clone(ops), isOtherResult)
+	if len(a.Blamed) == 1 && isLinearizable(alone, strict) {
+		return "the blamed operation may be right"
+	}
+	return ""
 }

@@ -33,11 +33,8 @@ func (p *problem) draw() string {
 	}
 	for _, o := range p.unknown {
 		ops = append(ops, porcupine.Operation{
-			Call: int64(o.Op.Invoked.Index), Return: last + 1,
-			Input: step{
-				act: actNothing, invoked: o.Op.Invoked.Index, returned: math.MaxInt,
-				access: o,
-			},
+			Call: int64(o.Op.Invoked.Index), Return: min(int64(o.end()), last+1),
+			Input: step{act: actNothing, invoked: o.Op.Invoked.Index, returned: o.end(), access: o},
 		})
 	}
 	processes := assignRows(ops)

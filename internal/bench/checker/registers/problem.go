@@ -107,10 +107,12 @@ func (w window) problem(ops []*Access, rd reading) *problem {
 }
 
 func (p *problem) addKnown(o *Access, rd reading) {
-	s := observe(o, rd)
-	if s.act == actNothing {
-		return
+	if s := observe(o, rd); s.act != actNothing {
+		p.addStep(s)
 	}
+}
+
+func (p *problem) addStep(s step) {
 	p.known = append(p.known, porcupine.Operation{
 		Input: s, Call: int64(s.invoked), Return: int64(s.returned),
 	})

@@ -95,11 +95,11 @@ func (u updates) refute(s step) (reason string, evidence []*Access) {
 	} else if value != absent {
 		return u.unwritten(s, value)
 	}
-	_, later := split(u.certain, stored)
-	if len(later) == 0 || later[0].end() >= s.invoked {
+	later := u.overwriter(stored, s)
+	if later == nil {
 		return "", nil
 	}
-	evidence = slices.Concat(evidence, later[:1])
+	evidence = append(slices.Clone(evidence), later)
 	if value == absent {
 		return s.access.mention() + " found no value after an update", evidence
 	}
@@ -107,11 +107,25 @@ func (u updates) refute(s step) (reason string, evidence []*Access) {
 		s.access.mention(), value), evidence
 }
 
+// overwriter returns an update that took effect after an event and before s began, or nil.
+func (u updates) overwriter(event int, s step) *Access {
+	_, later := split(u.certain, event)
+	if len(later) == 0 || later[0].end() >= s.invoked {
+		return nil
+	}
+	return later[0]
+}
+
 // unwritten describes an operation that saw a value that no operation can have stored by then.
 func (u updates) unwritten(s step, value string) (reason string, evidence []*Access) {
 	saw := fmt.Sprintf("%s saw %s", s.access.mention(), value)
+	later := u.sources[value][:min(len(u.sources[value]), 1)]
 	if failed, _ := split(u.failed[value], s.returned); len(failed) > 0 {
-		return saw + ", the value of an update that failed", failed[len(failed)-1:]
+		evidence = slices.Concat(failed[len(failed)-1:], later)
+		return saw + ", the value of an update that failed", evidence
+	}
+	if len(later) > 0 {
+		return saw + " before its update began", later
 	}
 	return saw + ", which no operation had written", nil
 }

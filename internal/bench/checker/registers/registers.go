@@ -118,7 +118,7 @@ func (f finding) verdict() checker.Verdict {
 // violation is the proof that a key is not linearizable.
 type violation struct {
 	reading reading
-	culprit *Access // the operation whose result is impossible
+	culprit *Access // the first operation whose result contradicts those before it
 	// wrongCode is set if the key is linearizable by the lenient reading.
 	wrongCode bool
 

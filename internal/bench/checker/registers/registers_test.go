@@ -258,15 +258,15 @@ func TestExplanationIsShort(t *testing.T) {
 		text += fmt.Sprintf(";A write %d;A ok;B read;B ok %d", i%5, i%5)
 	}
 	e := check(script(t, text+";"+flipFlop+";A write 2;A ok")).Strict.Anomalies[0]
-	if len(e.Story.Strings()) != 5 || !strings.Contains(e.Story.Strings()[1], "read 2: ok") ||
-		!strings.Contains(e.Story.Strings()[4], `explains "read 1: ok"`) {
+	if len(e.Story) != 6 || !strings.Contains(e.Story[1].Text, "write 1: ok") ||
+		e.Story[5].Text != `"read 2: ok" contradicts "read 1: ok"` {
 		t.Errorf("%q", e.Story.Strings())
 	}
-	if !strings.Contains(e.Page, "read 2: ok") || len(e.Ops) != 2 {
+	if !strings.Contains(e.Page, "read 2: ok") || len(e.Ops) != 4 {
 		t.Errorf("%d operations, and a page of %d bytes", len(e.Ops), len(e.Page))
 	}
 	first := check(script(t, "A cas [1,1];A 22")).Strict.Anomalies[0]
-	if !strings.Contains(first.Story.Strings()[0], "from its first operation on") {
+	if !strings.Contains(first.Story.Strings()[0], "starts without a value") {
 		t.Errorf("%q", first.Story.Strings())
 	}
 }
@@ -304,7 +304,8 @@ func TestDirectProofs(t *testing.T) {
 	}{
 		{"A write 1;A ok;A write 2;A ok;A read;A ok 1;A write 1;A ok", "1 was overwritten", 3},
 		{"A write 1;A ok;A cas [1,2];A ok;A cas [1,3];A ok", "1 was overwritten", 3},
-		{"A read;A ok 3;A write 3;A ok", "3, which no operation had written", 1},
+		{"A read;A ok 3", "3, which no operation had written", 1},
+		{"A read;A ok 3;A write 3;A ok", "3 before its update began", 2},
 		{"A write 3;A 11;A read;A ok 3", "an update that failed", 2},
 		{"A write 1;A ok;A read;A 20", "found no value", 2},
 	} {
@@ -317,14 +318,14 @@ func TestDirectProofs(t *testing.T) {
 	}
 }
 
-// The cas that overwrote a value is drawn with the write that allowed it, or not at all.
+// The picture lacks the write that allowed the first cas, and must not blame the cas for that.
 func TestPictureBlamesTheCulprit(t *testing.T) {
 	t.Parallel()
 	ops := script(t, "A write 1;A ok;A cas [1,2];A ok;A cas [2,3];A ok;A read;A ok 2")
-	page := check(ops).Strict.Anomalies[0].Page
-	loneCAS := strings.Contains(page, "cas 1 to 2") && !strings.Contains(page, "write 1: ok")
-	if !strings.Contains(page, "read 2: ok") || loneCAS {
-		t.Error("the picture lacks the read, or has a cas that cannot succeed")
+	p := findImpossibleValue(ops, strict).directExample().picture(strict)
+	p.known = p.register.index(p.known)
+	if got := p.solve(plenty()); got.culprit != ops[3] {
+		t.Errorf("%+v", got)
 	}
 }
 
@@ -341,7 +342,7 @@ func TestPictureLabelsRowsWithProcesses(t *testing.T) {
 	}
 }
 
-// The terminal indents a story. The last operation is the one at fault, whenever it was invoked.
+// The terminal indents a story. The last operation is the culprit, whenever it was invoked.
 func TestStoryFitsTerminalAndEndsWithCulprit(t *testing.T) {
 	t.Parallel()
 	const width = 76
