@@ -2,11 +2,14 @@ package isolation
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"time"
 
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/evidence"
+	"maelraft/internal/bench/history"
 )
 
 // report adds an anomaly if a model forbids it.
@@ -22,7 +25,7 @@ func (a *analysis) report(name string, by []int32, format string, args ...any) {
 func (a *analysis) add(name string, by []int32, format string, args ...any) {
 	found := checker.Anomaly{Name: name}
 	if a.found.Counts[name] < checker.MaxExamples {
-		a.introduce(&found, by, a.shared(by))
+		a.introduce(&found, by, a.shared(by), nil)
 		found.Story = append(found.Story, evidence.Remarkf(format, args...))
 	}
 	a.found.Add(found)
@@ -51,16 +54,47 @@ func (a *analysis) shared(by []int32) map[int]bool {
 }
 
 // introduce describes T1, T2 and so on, with their accesses to the given keys, or to all keys if
-// none are given.
-func (a *analysis) introduce(found *checker.Anomaly, by []int32, keys map[int]bool) {
+// none are given. The witnesses and the sources of the reads follow. They are not among the Ops,
+// because they may lie far from the anomaly.
+func (a *analysis) introduce(
+	found *checker.Anomaly, by []int32, keys map[int]bool, witnesses []read,
+) {
+	cited := citations{}
 	for i, n := range by {
 		t := a.transactions[n]
-		did := t.describe(keys)
+		isShown := func(at int) bool { return len(keys) == 0 || keys[t.MicroOps[at].Key] }
+		did := t.describe(isShown)
 		found.Ops = append(found.Ops, t.Op)
 		found.Captions = append(found.Captions, fmt.Sprintf("T%d: %s", i+1, did))
-		found.Story = append(found.Story, evidence.Remarkf("T%d is [%s] at %s, %v to %v",
-			i+1, did, t.Node, t.Invoked.Time.Round(precision), t.Returned.Time.Round(precision)))
+		found.Story = append(found.Story, t.line(i+1, did))
+		for at := range t.MicroOps {
+			if isShown(at) {
+				a.citeSource(cited, n, int32(at))
+			}
+		}
 	}
+	for _, r := range witnesses {
+		cited[r.by] = append(cited[r.by], int(r.at))
+		a.citeSource(cited, r.by, r.at)
+	}
+	for _, n := range by {
+		delete(cited, n)
+	}
+	for i, n := range slices.Sorted(maps.Keys(cited)) {
+		t := a.transactions[n]
+		did := t.describe(func(at int) bool { return slices.Contains(cited[n], at) })
+		found.Story = append(found.Story, t.line(len(by)+i+1, did))
+	}
+}
+
+// line introduces the transaction under a number.
+func (t Transaction) line(number int, did string) evidence.Line {
+	line := evidence.Of(t.Op, "T%d is [%s] at %s, %v to %v", number, did, t.Node,
+		t.Invoked.Time.Round(precision), t.Returned.Time.Round(precision))
+	if t.Outcome == history.Info {
+		line.Text += ", outcome unknown"
+	}
+	return line
 }
 
 // reportCycle adds a cycle, and explains why each of its transactions must precede the next.
@@ -79,7 +113,9 @@ func (a *analysis) explain(found *checker.Anomaly, edges []edge) {
 	var by []int32
 	number := map[int32]int{} // by transaction, from 1
 	keys := map[int]bool{}    // the keys that the edges involve
+	var witnesses []read
 	for _, e := range edges {
+		witnesses = append(witnesses, a.witnesses(e)...)
 		for _, n := range []int32{e.from, e.to} {
 			if number[n] == 0 {
 				by = append(by, n)
@@ -90,7 +126,7 @@ func (a *analysis) explain(found *checker.Anomaly, edges []edge) {
 			keys[a.writes[e.write].key] = true
 		}
 	}
-	a.introduce(found, by, keys)
+	a.introduce(found, by, keys, witnesses)
 	for i, e := range edges {
 		m, n := number[e.from], number[e.to]
 		why, label := a.describeEdge(e, m, n)
@@ -101,8 +137,14 @@ func (a *analysis) explain(found *checker.Anomaly, edges []edge) {
 		if e.isInferred() {
 			why = a.describeInferred(e, number)
 		}
+		line := evidence.Remarkf("T%d came before T%d: %s", m, n, why)
+		if e.reason == ww && !a.registers && a.writes[e.write].place == 0 { // see orderUnread
+			line = evidence.Remarkf("T%d must precede T%d, unless T%[2]d's %d in key %d is lost: "+
+				"a read has the append of T%[1]d without it",
+				m, n, a.writes[e.write].value, a.writes[e.write].key)
+		}
 		found.Arrows = append(found.Arrows, checker.Arrow{From: m - 1, To: n - 1, Label: label})
-		found.Story = append(found.Story, evidence.Remarkf("T%d came before T%d: %s", m, n, why))
+		found.Story = append(found.Story, line)
 	}
 }
 
@@ -123,7 +165,7 @@ func (a *analysis) describeEdge(e edge, m, n int) (why, name string) {
 	last, known := a.Last[w.key]
 	switch {
 	case e.reason&rw != 0:
-		return fmt.Sprintf("it read key %d, and the %d that T%d %s was not there yet",
+		return fmt.Sprintf("it read key %d, and the %d that T%d %s was not there",
 			w.key, w.value, n, wrote), on("rw")
 	case e.reason&wr != 0:
 		return fmt.Sprintf("T%d read the %d in key %d that T%d %s",
@@ -144,12 +186,11 @@ const (
 	precision = 100 * time.Microsecond
 )
 
-// describe lists the transaction's micro-operations on the given keys, or on all keys if none are
-// given.
-func (t Transaction) describe(keys map[int]bool) string {
+// describe lists some of the transaction's micro-operations, which isShown selects by index.
+func (t Transaction) describe(isShown func(at int) bool) string {
 	var parts []string
-	for _, m := range t.MicroOps {
-		if len(parts) < maxShown && (len(keys) == 0 || keys[m.Key]) {
+	for at, m := range t.MicroOps {
+		if len(parts) < maxShown && isShown(at) {
 			parts = append(parts, m.String())
 		}
 	}

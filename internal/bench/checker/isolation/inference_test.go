@@ -100,7 +100,7 @@ T4 came before T1: T1 read the 2 in key 7 that T4 wrote`,
 	{
 		"a write skew rests on the order of a client", sessionSerializable, sessionSnapshot,
 		"G2-item-process", `
-T1 came before T2: it read key 8, and the 1 that T2 wrote was not there yet
+T1 came before T2: it read key 8, and the 1 that T2 wrote was not there
 T3 came before T1: the same client invoked T1 afterward
 T2 came before T1: it read the 1 of T3 in key 7, which is older than the 2 of T1`,
 		transactions{client(1, w(7, 1)), client(1, r(8), w(7, 2)), client(2, r(7, 1), w(8, 1))},
@@ -108,7 +108,7 @@ T2 came before T1: it read the 1 of T3 in key 7, which is older than the 2 of T1
 	{
 		"a write skew rests on a chain of reads", isolation.Serializable,
 		isolation.SnapshotIsolation, "G2-item", `
-T1 came before T2: it read key 8, and the 1 that T2 wrote was not there yet
+T1 came before T2: it read key 8, and the 1 that T2 wrote was not there
 T3 came before T4: T4 read the 1 in key 1 that T3 wrote
 T4 came before T1: T1 read the 1 in key 2 that T4 wrote
 T2 came before T1: it read the 1 of T3 in key 7, which is older than the 2 of T1`,
@@ -120,7 +120,7 @@ T2 came before T1: it read the 1 of T3 in key 7, which is older than the 2 of T1
 	{
 		"a chain has a client's order and a read", sessionSerializable, sessionSnapshot,
 		"G2-item-process", `
-T1 came before T2: it read key 8, and the 1 that T2 wrote was not there yet
+T1 came before T2: it read key 8, and the 1 that T2 wrote was not there
 T3 came before T4: the same client invoked T4 afterward
 T4 came before T1: T1 read the 1 in key 1 that T4 wrote
 T2 came before T1: it read the 1 of T3 in key 7, which is older than the 2 of T1`,
@@ -143,7 +143,7 @@ T2 came before T1: it read the 2 of T3 in key 7, which is older than the 1 of T1
 	{
 		"a chain has real time between two reads", isolation.StrictSerializable,
 		"strong-snapshot-isolation", "G2-item-realtime", `
-T1 came before T2: it read key 8, and the 1 that T2 wrote was not there yet
+T1 came before T2: it read key 8, and the 1 that T2 wrote was not there
 T3 came before T4: T4 read the 1 in key 1 that T3 wrote
 T4 came before T5: it completed 1ms before T5 began
 T5 came before T1: T1 read the 1 in key 2 that T5 wrote
@@ -159,7 +159,7 @@ T2 came before T1: it read the 1 of T3 in key 7, which is older than the 2 of T1
 T1 came before T2: T2 read the 1 in key 1 that T1 wrote
 T3 came before T2: it read the 1 of T1 in key 7, which is older than the 2 of T2
 T2 came before T4: T4 read the 2 in key 7 that T2 wrote
-T4 came before T5: it read key 8, and the 1 that T5 wrote was not there yet
+T4 came before T5: it read key 8, and the 1 that T5 wrote was not there
 T5 came before T3: T3 read the 1 in key 8 that T5 wrote`,
 		transactions{
 			client(1, w(7, 1), w(1, 1)), client(2, r(1, 1), w(7, 2)), client(3, w(8, 1)),
@@ -171,7 +171,7 @@ T5 came before T3: T3 read the 1 in key 8 that T5 wrote`,
 		isolation.LostUpdate, `
 T1 came before T2: T2 read the 1 in key 1 that T1 wrote
 T1 came before T2: both wrote to key 7, and the other steps lead from T1 to T2
-T2 came before T1: it read key 7, and the 1 that T1 wrote was not there yet`,
+T2 came before T1: it read key 7, and the 1 that T1 wrote was not there`,
 		transactions{client(1, w(7, 1), w(1, 1)), client(2, r(7), r(1, 1), w(7, 2))},
 	},
 	{
@@ -179,7 +179,7 @@ T2 came before T1: it read key 7, and the 1 that T1 wrote was not there yet`,
 		isolation.LostUpdate, `
 T1 came before T2: T2 read the 1 in key 1 that T1 appended
 T1 came before T2: both wrote to key 7, and the other steps lead from T1 to T2
-T2 came before T1: it read key 7, and the 1 that T1 appended was not there yet`,
+T2 came before T1: it read key 7, and the 1 that T1 appended was not there`,
 		transactions{client(1, app(7, 1), app(1, 1)), client(2, r(7), r(1, 1), app(7, 2))},
 	},
 	{
@@ -188,7 +188,7 @@ T2 came before T1: it read key 7, and the 1 that T1 appended was not there yet`,
 T1 came before T2: T2 read the 1 in key 1 that T1 wrote
 T2 came before T3: T3 read the 2 in key 7 that T2 wrote
 T1 came before T3: both wrote to key 7, and the other steps lead from T1 to T3
-T3 came before T1: it read key 8, and the 1 that T1 wrote was not there yet`,
+T3 came before T1: it read key 8, and the 1 that T1 wrote was not there`,
 		transactions{
 			client(1, w(7, 1), w(1, 1), w(8, 1)), client(2, r(1, 1), w(7, 2)),
 			client(3, r(7, 2), r(8), w(7, 3)),
@@ -357,7 +357,7 @@ func TestVersionWithManySuccessors(t *testing.T) {
 	got := check(isolation.Serializable, all)
 	const want = `T1 came before T2: T2 read the 1 in key 1 that T1 wrote
 T3 came before T2: it read the 1 of T1 in key 7, which is older than the 6 of T2
-T2 came before T3: it read key 8, and the 1 that T3 wrote was not there yet`
+T2 came before T3: it read key 8, and the 1 that T3 wrote was not there`
 	if len(got.Anomalies) != 1 || steps(got.Anomalies[0]) != want {
 		t.Errorf("%+v", got)
 	}

@@ -62,7 +62,8 @@ func (a *analysis) findSplitAppends(k *key) {
 		followsFirst := first.place > 0 && first.place < second.place
 		isInOrder := second.place == 0 || followsFirst
 		if first.by == second.by && !isInOrder {
-			a.report(SplitAppends, []int32{first.by},
+			reader := a.firstRead(k, func(w int32) bool { return w == k.writes[i] })[0].by
+			a.report(SplitAppends, slices.Compact([]int32{first.by, reader}),
 				"a read of key %d has T1's %d, but not the %d before it", k.name, second.value, first.value)
 		}
 	}

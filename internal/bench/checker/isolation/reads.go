@@ -152,7 +152,7 @@ func (a *analysis) resolveWrites(by, at int32, key int, values []int) (seen []in
 				continue
 			}
 		case aborted != none && writer.Outcome == history.OK:
-			a.report(DirtyUpdate, []int32{a.writes[aborted].by, w.by},
+			a.report(DirtyUpdate, slices.Compact([]int32{a.writes[aborted].by, w.by, by}),
 				"T2 appended %d to key %d after T1's %d, but T1 aborted",
 				value, key, a.writes[aborted].value)
 			aborted = none

@@ -29,7 +29,7 @@ func TestAnomaliesOfVisibility(t *testing.T) {
 		}, nil, "T2 came before T1: both wrote to key 1, and T3, which depends on T2, read the 1 of T1"},
 		{"fractured-read", "read-atomic", transactions{
 			txn(0, 9, app(1, 1), app(2, 1)), txn(1, 9, app(1, 2)), txn(2, 9, r(2), r(1, 1, 2)),
-		}, nil, "T2 came before T1: it read key 2, and the 1 that T1 appended was not there yet"},
+		}, nil, "T2 came before T1: it read key 2, and the 1 that T1 appended was not there"},
 		{"fractured-read", "read-atomic", transactions{
 			txn(0, 9, w(1, 1), w(2, 1)), txn(1, 9, w(1, 2), w(3, 2)),
 			txn(2, 9, r(1, 1), r(3, 2)), txn(3, 9, r(1, 2), r(2, 1)),
@@ -51,7 +51,7 @@ func TestAnomaliesOfVisibility(t *testing.T) {
 		}, nil, "read the 1 in key 1"},
 		{isolation.LostUpdate, "cursor-stability", transactions{
 			txn(0, 9, app(1, 1)), txn(1, 9, r(1), app(1, 2)), txn(2, 9, r(1, 1, 2)),
-		}, nil, "it read key 1, and the 1 that T1 appended was not there yet"},
+		}, nil, "it read key 1, and the 1 that T1 appended was not there"},
 		{"write-conflict", "update-atomic", transactions{
 			txn(0, 9, app(1, 1), app(2, 1)), txn(1, 9, app(1, 2)), txn(2, 9, r(2), app(1, 3)),
 			txn(3, 9, r(1, 1, 2, 3)),
