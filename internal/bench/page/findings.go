@@ -57,7 +57,7 @@ func shownFindings(r result.Result) (all []shownFinding) {
 		f.Advice = summary.Clip(f.Advice, summary.MaxShownText)
 		all = append(all, shownFinding{
 			Finding: f, Remarks: remarks(r, f), Case: -1, Mark: -1,
-			blamed: history.ByReturn(offendersGiven(f, complete)),
+			blamed: history.ByReturn(offenders(f)),
 		})
 	}
 	if len(all) > 0 {
@@ -115,35 +115,10 @@ func remarks(r result.Result, f result.Finding) (all []string) {
 	return all
 }
 
-// offenders returns those of a finding's operations that the player blames; the others only set up
-// what these contradict. In a history that is not linearizable, the operation that completes last
-// makes it impossible. A single read is wrong about the writes beside it. Otherwise, as in a cycle
-// of transactions, the anomaly does not say which of its operations is the wrong one.
+// offenders returns those of a finding's operations that the player blames.
 func offenders(f result.Finding) []*history.Op {
-	if f.Anomaly == nil || len(f.Wrong) == 0 || len(f.Anomaly.Arrows) > 1 {
+	if f.Anomaly == nil {
 		return f.Wrong
 	}
-	if f.Anomaly.Page != "" {
-		return history.ByReturn(f.Wrong)[len(f.Wrong)-1:]
-	}
-	reads := slices.DeleteFunc(slices.Clone(f.Wrong), func(o *history.Op) bool {
-		return !o.Entry().ReadOnly
-	})
-	if len(reads) == 1 {
-		return reads
-	}
-	return f.Wrong
-}
-
-// offendersGiven narrows several offenders to one, if another finding singles it out: of the final
-// reads that disagree, the wrong one is the one that lacks an add.
-func offendersGiven(f result.Finding, all []result.Finding) []*history.Op {
-	own := offenders(f)
-	for _, other := range all {
-		one := offenders(other)
-		if f.Anomaly != nil && len(one) == 1 && slices.Contains(own, one[0]) {
-			return one
-		}
-	}
-	return own
+	return f.Anomaly.Offenders()
 }

@@ -125,33 +125,13 @@ func TestPageSaysEachFindingOnce(t *testing.T) {
 	}
 }
 
-func TestOffenders(t *testing.T) {
-	t.Parallel()
-	ops := fakeStory(5).Ops // read, write, cas, read, write
-	for name, c := range map[string]struct {
-		anomaly checker.Anomaly
-		want    []*history.Op
-	}{
-		"the last of an impossible history": {checker.Anomaly{Ops: ops, Page: "<html>"}, ops[4:]},
-		"the read beside writes":            {checker.Anomaly{Ops: ops[1:]}, ops[3:4]},
-		"two reads":                         {checker.Anomaly{Ops: ops}, ops},
-		"writes alone":                      {checker.Anomaly{Ops: ops[1:3]}, ops[1:3]},
-		"a cycle":                           {checker.Anomaly{Ops: ops[:2], Arrows: make([]checker.Arrow, 2)}, ops[:2]},
-	} {
-		got := offenders(result.Finding{Anomaly: &c.anomaly, Wrong: c.anomaly.Ops})
-		if !slices.Equal(got, c.want) {
-			t.Errorf("%s: got %v, want %v", name, got, c.want)
-		}
-	}
-}
-
-func TestAnotherFindingSinglesOutTheOffender(t *testing.T) {
+func TestPageBlamesWhatTheCheckerBlames(t *testing.T) {
 	t.Parallel()
 	s := validStory(3, &journal{})
 	reads := []*history.Op{s.Ops[0], s.Ops[3], s.Ops[6]}
-	failWith(&s, checker.Anomaly{Name: "disagree", Ops: reads},
+	failWith(&s, checker.Anomaly{Name: "conflict", Ops: reads, Blamed: reads[:2]},
 		checker.Anomaly{Name: "lost", Ops: reads[1:2]})
-	if got := shownFindings(s.Result)[0].blamed; !slices.Equal(got, reads[1:2]) {
+	if got := shownFindings(s.Result)[0].blamed; !slices.Equal(got, reads[:2]) {
 		t.Errorf("the first finding blames %v", got)
 	}
 }
