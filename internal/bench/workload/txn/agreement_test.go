@@ -10,6 +10,8 @@ import (
 	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/checker/isolation"
 	"maelraft/internal/bench/checker/oracletest"
+	"maelraft/internal/bench/evidence"
+	"maelraft/internal/bench/history"
 	"maelraft/internal/testkit/short"
 )
 
@@ -33,8 +35,12 @@ func compareWithOracle(t *testing.T, name string, registers bool) {
 			t.Fatalf("%s: %v\n%v", model, r.Strict.Doubts, s)
 		}
 		for _, a := range r.Strict.Anomalies {
-			if story := strings.Join(a.Story.Strings(), "\n"); strings.Contains(story, "T0") {
+			story := strings.Join(a.Story.Strings(), "\n")
+			if strings.Contains(story, "T0") {
 				t.Fatalf("%s: the explanation cites a transaction that it lacks:\n%s", model, story)
+			}
+			if a.Name != isolation.EmptyGraph && s.onlyListed(a).isLegal(definitions[model]) {
+				t.Fatalf("%s: the transactions of %s are legal:\n%s\n%v", model, a.Name, story, s)
 			}
 		}
 		isLegal := s.isLegal(definitions[model])
@@ -43,6 +49,28 @@ func compareWithOracle(t *testing.T, name string, registers bool) {
 			Strict: r.Strict, History: described{model, s}, Model: string(model),
 		}
 	})
+}
+
+// onlyListed returns the sample with the results that an anomaly lists. The other transactions have
+// an unknown outcome, so the oracle may use any of their writes.
+func (s *sample) onlyListed(a checker.Anomaly) *sample {
+	part := &sample{registers: s.registers, keys: s.keys, staggered: s.staggered}
+	for _, t := range s.all {
+		kept := *t
+		isListed := slices.ContainsFunc(a.Story, func(l evidence.Line) bool {
+			return l.Op != nil && l.Op.Invoked == t.Invoked
+		})
+		if !isListed {
+			kept.Outcome = history.Info
+		}
+		if isListed && t.Phase == history.Final {
+			part.finals = append(part.finals, &kept)
+		}
+		if isListed || t.Phase != history.Final && t.Outcome != history.Fail {
+			part.all = append(part.all, &kept)
+		}
+	}
+	return part
 }
 
 type described struct {

@@ -44,9 +44,9 @@ func (w *Workload) Check(h *history.History) checker.Result {
 	r.Strict, class = strict.CheckAndClassify(all)
 	r.Summary = summarize(class)
 	for _, key := range slices.Sorted(maps.Keys(ends)) {
-		compare(&r.Strict, key, ends[key])
+		compare(&r.Strict, key, ends[key], load, readers)
 	}
-	reportLost(&r.Strict, h.Nodes, load, ends, readers)
+	w.reportLost(&r.Strict, h.Nodes, load, ends, readers)
 	r.Strict.LastAnswers(h, h.Ops)
 	reportDifference(&r, h)
 	requireCommit(&r.Strict, official)
@@ -64,7 +64,7 @@ func requireCommit(r *checker.Reading, load []isolation.Transaction) {
 	r.Add(checker.Anomaly{
 		Name: isolation.EmptyGraph, Ops: []*history.Op{load[0].Op},
 		Meaning: "No transaction committed before the final reads.",
-		Story:   evidence.Remarks(workload.Trouble(load[0].Op)),
+		Story:   evidence.Lines{evidence.Of(load[0].Op, "%s", workload.Trouble(load[0].Op))},
 	})
 }
 

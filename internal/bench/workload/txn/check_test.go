@@ -112,6 +112,35 @@ func TestFinalValues(t *testing.T) {
 	}
 }
 
+// A loss precedes the cycle that it causes, and that cycle states no order for the lost append.
+func TestLossComesFirstWithItsSize(t *testing.T) {
+	events := file(`n0 load ok [["append",1,1]]
+		n0 load ok [["append",1,2]]
+		n0 load ok [["append",1,3]]
+		n0 final ok [["r",1,[3]]]
+		n1 final ok [["r",1,[3]]]`)
+	r := benchtest.Read(t, strings.NewReader(events),
+		withModel(isolation.StrictSerializable, false, 4)).Strict
+	if got := r.Anomalies[0].Meaning; !strings.HasPrefix(got, "2 of 3 acknowledged appends are lost") {
+		t.Error(got)
+	}
+	cycle := strings.Join(r.Anomalies[2].Story.Strings(), "\n")
+	if !strings.Contains(cycle, "in key 1 is lost") || strings.Contains(cycle, "only then") {
+		t.Error(cycle)
+	}
+}
+
+func TestStaleReadListsTheWriteThatItReturned(t *testing.T) {
+	events := file(`n0 load info [["append",1,1]]
+		n0 load ok [["append",1,2]]
+		n1 load ok [["r",1,[1]]]`)
+	r := benchtest.Read(t, strings.NewReader(events),
+		withModel(isolation.StrictSerializable, false, 4)).Strict
+	if got := r.Anomalies[0].Story[2].Text; !strings.HasPrefix(got, "T3 is [append 1 1]") {
+		t.Error(got)
+	}
+}
+
 // A write of unknown outcome has committed if a transaction has read it, unless the model allows
 // reads of aborted writes.
 func TestWriteThatWasReadMustRemain(t *testing.T) {

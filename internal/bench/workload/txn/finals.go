@@ -118,29 +118,82 @@ func agreed(nodes []string, ends map[int][]finalRead) map[int]int {
 }
 
 // compare reports the first pair of nodes whose final values of a key differ.
-func compare(r *checker.Reading, key int, ends []finalRead) {
+func compare(
+	r *checker.Reading, key int, ends []finalRead, load []isolation.Transaction,
+	readers map[place]*history.Op,
+) {
 	for i, e := range ends[1:] {
 		if other := ends[i]; !slices.Equal(e.writes(key), other.writes(key)) {
 			one, two := isolation.Show(other.value), isolation.Show(e.value)
-			r.Add(checker.Anomaly{
+			a := checker.Anomaly{
 				Name: Disagree, Ops: []*history.Op{other.op, e.op},
 				Key: strconv.Itoa(key), Offset: -1,
 				Captions: []string{
 					fmt.Sprintf("key %d is %s", key, one),
 					fmt.Sprintf("key %d is %s", key, two),
 				},
-				Story: evidence.Remarks(
-					fmt.Sprintf("at the end, key %d is %s at %s and %s at %s",
-						key, one, other.op.Node, two, e.op.Node),
-				),
-			})
+			}
+			if r.Counts[Disagree] < checker.MaxExamples {
+				a.Story = slices.Concat(
+					describeFirstOf(other.beyond(e, key), load, readers),
+					describeFirstOf(e.beyond(other, key), load, readers),
+					evidence.Lines{other.line(key), e.line(key)})
+			}
+			r.Add(a)
 			return
 		}
 	}
 }
 
+func (e finalRead) line(key int) evidence.Line {
+	value := isolation.Show(e.value)
+	return evidence.Of(e.op, "at the end, key %d is %s at %s", key, value, e.op.Node)
+}
+
+// beyond returns the writes that a final read has and another lacks.
+func (e finalRead) beyond(other finalRead, key int) []place {
+	shared := other.writes(key)
+	return slices.DeleteFunc(e.writes(key), func(p place) bool { return slices.Contains(shared, p) })
+}
+
+// describeFirstOf describes one of some writes. It prefers one that had committed before the final
+// reads, and then adds the reader that proves it.
+func describeFirstOf(
+	writes []place, load []isolation.Transaction, readers map[place]*history.Op,
+) (lines evidence.Lines) {
+	for _, t := range load {
+		for _, p := range writesOf(t) {
+			if !slices.Contains(writes, p) {
+				continue
+			}
+			lines = evidence.Lines{p.line(t.Op)}
+			if t.Outcome != history.Info {
+				return lines
+			}
+			if reader := firstReader(t, readers); reader != nil {
+				return append(lines, readerLine(reader))
+			}
+		}
+	}
+	return lines
+}
+
+func readerLine(reader *history.Op) evidence.Line {
+	return evidence.Of(reader, "%s returned a write of that transaction at %.3f s",
+		reader.Node, reader.Returned.Time.Seconds())
+}
+
 // place identifies a write, because each value is written to a key only once.
 type place struct{ key, value int }
+
+// line describes the write and the outcome of its transaction.
+func (p place) line(writer *history.Op) evidence.Line {
+	verb := map[history.Outcome]string{
+		history.OK: "acknowledged", history.Fail: "rejected", history.Info: "did not confirm",
+	}[writer.Outcome]
+	return evidence.Of(writer, "%s %s the write of %d to key %d at %.3f s",
+		writer.Node, verb, p.value, p.key, writer.Returned.Time.Seconds())
+}
 
 // placesOf returns the writes in the result of a read: those of a list, or that of a register.
 func placesOf(key int, result any) (all []place) {
@@ -192,14 +245,10 @@ func (w *Workload) readers(load []isolation.Transaction) map[place]*history.Op {
 	return first
 }
 
-// reportLost reports committed writes that no node has at the end. A register write counts as
-// lost only if the key is empty, because any other value may have overwritten it. A key
-// counts only if every node has served a final read of it, because a silent node may have the
-// write.
-func reportLost(
-	r *checker.Reading, nodes []string, load []isolation.Transaction, ends map[int][]finalRead,
-	readers map[place]*history.Op,
-) {
+// missingAtEnd returns a test for writes that no node has at the end. A register write counts only
+// if the key is empty, because any other value may have overwritten it. A key counts only if every
+// node has served a final read of it, because a silent node may have the write.
+func missingAtEnd(nodes []string, ends map[int][]finalRead) func(place) bool {
 	seen, written := map[place]bool{}, map[int]bool{}
 	for key, all := range ends {
 		for _, e := range all {
@@ -210,40 +259,68 @@ func reportLost(
 			written[key] = written[key] || single
 		}
 	}
-	for _, t := range load {
-		for _, p := range writesOf(t) {
-			if len(ends[p.key]) >= max(len(nodes), 1) && !written[p.key] && !seen[p] {
-				reportMissing(r, t, readers, p)
-			}
-		}
+	return func(p place) bool {
+		return len(ends[p.key]) >= max(len(nodes), 1) && !written[p.key] && !seen[p]
 	}
 }
 
-// reportMissing reports a write that no node has at the end, if its transaction has committed.
+// reportLost reports committed writes that no node has at the end. They come first, because they
+// cause cycles.
+func (w *Workload) reportLost(
+	r *checker.Reading, nodes []string, load []isolation.Transaction, ends map[int][]finalRead,
+	readers map[place]*history.Op,
+) {
+	isMissing := missingAtEnd(nodes, ends)
+	loss := checker.Loss{Noun: string(w.write), From: "every node at the end"}
+	if w.write == isolation.Write {
+		loss.Noun = "write"
+	}
+	for _, outcome := range []history.Outcome{history.OK, history.Info} {
+		for _, t := range load {
+			if t.Outcome != outcome {
+				continue
+			}
+			for _, p := range writesOf(t) {
+				loss.Of++
+				if isMissing(p) {
+					reportMissing(r, t, readers, p, ends[p.key][0])
+					loss.Lost = append(loss.Lost, t.Op)
+				}
+			}
+		}
+		if outcome == history.OK { // the size counts only acknowledged writes
+			r.SizeLoss(loss, LostWrite)
+		}
+	}
+	r.Lead(LostWrite)
+}
+
+// reportMissing reports a write that no node has at the end, if its transaction has committed. end
+// is one of the final reads of its key.
 func reportMissing(
 	r *checker.Reading, t isolation.Transaction, readers map[place]*history.Op, p place,
+	end finalRead,
 ) {
 	writer, reader := t.Op, cmp.Or(readers[p], firstReader(t, readers))
 	a := checker.Anomaly{
 		Name: LostWrite, Ops: []*history.Op{writer}, Key: strconv.Itoa(p.key), Offset: -1,
+		Story: evidence.Lines{p.line(writer)},
 	}
 	switch {
 	case writer.Outcome == history.OK:
-		a.Story = evidence.Remarks(fmt.Sprintf(
-			"%s acknowledged the write of %d to key %d, but no node has it at the end",
-			writer.Node, p.value, p.key))
-	case writer.Outcome == history.Fail || reader == nil:
+	case reader == nil:
 		return
 	case readers[p] == nil:
 		a.Ops = append(a.Ops, reader)
 		a.Meaning = "A transaction read a write, but no node has all writes of its transaction."
-		a.Story = evidence.Remarks(fmt.Sprintf("%s returned another write of the transaction that wrote "+
-			"%d to key %d, but no node has this one at the end", reader.Node, p.value, p.key))
+		a.Story = append(a.Story, readerLine(reader))
 	default:
 		a.Ops = append(a.Ops, reader)
 		a.Meaning = "A transaction read a write, but no node has it at the end."
-		a.Story = evidence.Remarks(fmt.Sprintf("%s returned %d in key %d, but no node has it at the end",
-			reader.Node, p.value, p.key))
+		a.Story = append(a.Story,
+			evidence.Of(reader, "%s returned %d in key %d", reader.Node, p.value, p.key))
 	}
+	a.Story = append(a.Story, evidence.Of(end.op,
+		"the final read of key %d at %s lacks it, and no node has it", p.key, end.op.Node))
 	r.Add(a)
 }

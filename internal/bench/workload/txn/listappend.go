@@ -32,6 +32,4 @@ var listMeanings = completeMeanings(map[string]string{
 	isolation.SplitAppends: "A list has an append without the one that its transaction made " +
 		"before it.",
 	isolation.Phantom: "A list has an element that no transaction appended.",
-
-	LostWrite: "An append was acknowledged, but no node has it at the end.",
 })

@@ -28,6 +28,4 @@ var registerMeanings = completeMeanings(map[string]string{
 	isolation.FutureRead: "A transaction read a value before writing it.",
 	isolation.LostUpdate: "Two transactions read the same value and both overwrote it.",
 	isolation.Phantom:    "A register has a value that no transaction wrote.",
-
-	LostWrite: "A write was acknowledged, but the key is empty on every node at the end.",
 })
