@@ -14,7 +14,7 @@ type example struct {
 	blamed []*Access // those whose results cannot all be right
 }
 
-// directExample blames the culprit, and a failed update whose value it saw: that error may be wrong.
+// directExample blames the culprit, and a failed update whose value it saw.
 func (v *violation) directExample() example {
 	e := example{window: everything, listed: append(slices.Clone(v.evidence), v.culprit)}
 	e.start = v.culprit.Op.Invoked.Index
@@ -33,31 +33,42 @@ func (v *violation) searchedExample(ops []*Access, q *quota) example {
 	e := example{window: v.shrink(ops, q)}
 	needed := v.needed(e.problem(ops, v.reading), q.upTo(windowSteps))
 	e.blamed = slices.DeleteFunc(slices.Clone(needed), func(o *Access) bool { return o.F == Write })
+	var results []step
+	for _, o := range lastOps(e.blamed, explainLines, v.culprit) {
+		results = append(results, observe(o, v.reading))
+	}
+	e.list(ops, needed, results)
+	return e
+}
+
+// list lists the needed operations, and the updates that some results may have seen. It includes
+// one that was overwritten too early, if the overwriter is listed.
+func (e *example) list(ops, needed []*Access, results []step) {
 	isListed := map[*Access]bool{}
 	for _, o := range needed {
 		isListed[o] = true
 	}
-	u := indexUpdates(ops)
-	overwritten := map[*Access]*Access{} // the sources that are too old, with their overwriters
-	for _, result := range lastOps(e.blamed, explainLines, v.culprit) {
-		s := observe(result, v.reading)
+	u, overwriter := indexUpdates(ops), map[*Access]*Access{}
+	for ; len(results) > 0; results = results[1:] {
 		for _, o := range ops {
-			if !s.mayResultFrom(o) {
+			if isListed[o] || !results[0].mayResultFrom(o) {
 				continue
 			}
-			if later := u.overwriter(o.end(), s); later != nil {
-				overwritten[o] = later
-			} else {
-				isListed[o] = true
+			overwriter[o] = u.overwriter(o.end(), results[0])
+			isListed[o] = overwriter[o] == nil
+			if isListed[o] && o.F == CAS && o.end() >= e.start { // it needs a source too
+				results = append(results, step{
+					act: actCAS, from: o.From,
+					invoked: max(o.Op.Invoked.Index, e.start), returned: min(o.end(), e.end),
+				})
 			}
 		}
 	}
 	for _, o := range ops {
-		if isListed[o] || isListed[overwritten[o]] {
+		if isListed[o] || isListed[overwriter[o]] {
 			e.listed = append(e.listed, o)
 		}
 	}
-	return e
 }
 
 // needed returns the known operations of a problem that it needs to be impossible. It makes one
@@ -68,11 +79,12 @@ func (v *violation) needed(p *problem, q *quota) (needed []*Access) {
 	}
 	all := slices.Concat(needed, p.unknown)
 	slices.SortStableFunc(all, byInvocation)
-	for _, candidate := range slices.Clone(needed) {
+	for _, candidate := range needed {
 		if q.isUsedUp() {
 			break
 		}
-		rest := slices.DeleteFunc(slices.Clone(needed), func(o *Access) bool { return o == candidate })
+		i := slices.Index(needed, candidate)
+		rest := slices.Concat(needed[:i], needed[i+1:])
 		relaxed, next := newProblem(p.register.initial), rest
 		for _, o := range all {
 			if len(next) > 0 && o == next[0] {

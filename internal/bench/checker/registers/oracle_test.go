@@ -120,8 +120,8 @@ func TestWindowsAgainstOracle(t *testing.T) {
 }
 
 // The listed operations are not linearizable, even with all those of unknown outcome. They
-// include a source of each value that was read, and the picture has them all. An operation is blamed
-// alone only if it is impossible without the results of the other reads.
+// include a source of each value that was read, and the picture has them all. An operation is
+// blamed alone only if it is impossible without the results of the other reads.
 func TestListedOperationsContradictEachOther(t *testing.T) {
 	t.Parallel()
 	draws := rand.New(rand.NewPCG(testseed.Get(t), 0))

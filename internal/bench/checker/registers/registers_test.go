@@ -329,6 +329,15 @@ func TestPictureBlamesTheCulprit(t *testing.T) {
 	}
 }
 
+// Without the write of 1, the listed cas would seem to be the wrong operation.
+func TestExampleHasTheSourceOfAConcurrentCAS(t *testing.T) {
+	t.Parallel()
+	ops := script(t, "A write 0;A ok;U write 1;U info;V cas [1,4];B read;B ok 4;B read;B ok 0;V ok")
+	if e := check(ops).Strict.Anomalies[0]; len(e.Ops) != len(ops) {
+		t.Errorf("%q", e.Story.Strings())
+	}
+}
+
 // The rows of the picture have the numbers of the processes, as the story has.
 func TestPictureLabelsRowsWithProcesses(t *testing.T) {
 	t.Parallel()
