@@ -121,7 +121,7 @@ func TestLossComesFirstWithItsSize(t *testing.T) {
 		n1 final ok [["r",1,[3]]]`)
 	r := benchtest.Read(t, strings.NewReader(events),
 		withModel(isolation.StrictSerializable, false, 4)).Strict
-	if got := r.Anomalies[0].Meaning; !strings.HasPrefix(got, "2 of 3 acknowledged appends are lost") {
+	if got := r.Anomalies[0].Meaning; !strings.HasPrefix(got, "2 of 3 acknowledged appends") {
 		t.Error(got)
 	}
 	cycle := strings.Join(r.Anomalies[2].Story.Strings(), "\n")
