@@ -115,9 +115,10 @@ func remarks(r result.Result, f result.Finding) (all []string) {
 	return all
 }
 
-// offenders returns those of a finding's operations that the player blames.
+// offenders returns those of a finding's operations that the player blames. With quirks, they may
+// be those of the strict check's example, about which the official anomaly says nothing.
 func offenders(f result.Finding) []*history.Op {
-	if f.Anomaly == nil {
+	if f.Anomaly == nil || !slices.Equal(f.Anomaly.Ops, f.Wrong) {
 		return f.Wrong
 	}
 	return f.Anomaly.Offenders()

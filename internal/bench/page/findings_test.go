@@ -134,6 +134,9 @@ func TestPageBlamesWhatTheCheckerBlames(t *testing.T) {
 	if got := shownFindings(s.Result)[0].blamed; !slices.Equal(got, reads[:2]) {
 		t.Errorf("the first finding blames %v", got)
 	}
+	if got := offenders(result.Finding{Anomaly: &checker.Anomaly{}, Wrong: reads}); len(got) != 3 {
+		t.Errorf("a finding with the operations of another example blames %v", got)
+	}
 }
 
 // The order of the findings decides where the player opens, and their times do not.
