@@ -28,7 +28,10 @@ func (w *Workload) Help() workload.Help {
 					"analysis give up.",
 				Answer: workload.Fields{"msgs": map[string][][]int{"9": {{0, 1}}}},
 			},
-			{Type: "commit_offsets", Means: "Store these offsets as the keys' committed offsets."},
+			{
+				Type: "commit_offsets", Means: "Store these offsets as the keys' committed " +
+					"offsets. All clients share them.",
+			},
 		},
 		Examples: []workload.Operation{
 			&Send{Key: "9", Message: json.RawMessage("1")}, &Assign{[]string{"9"}}, &Poll{},

@@ -198,9 +198,10 @@ var meanings = map[string]string{
 	logs.IntNonmonotonicPoll: "A poll returned a key's messages out of offset order.",
 	logs.NonmonotonicSend: "A client sent two messages in sequence, and the second did not get a " +
 		"higher offset.",
-	logs.Phantom:       "A poll returned a message that no client sent.",
-	logs.UnaskedKey:    "A reply has a key that the request did not name.",
-	logs.LostCommit:    "A node does not list a committed offset that was acknowledged.",
+	logs.Phantom:    "A poll returned a message that no client sent.",
+	logs.UnaskedKey: "A reply has a key that the request did not name.",
+	logs.LostCommit: "A node does not list a committed offset that was acknowledged. All " +
+		"clients share the committed offsets.",
 	logs.PhantomCommit: "A node lists an offset that no client committed.",
 	logs.Silent:        "A node served no final operation, although no fault was active.",
 }
