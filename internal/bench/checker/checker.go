@@ -94,7 +94,7 @@ type Reading struct {
 }
 
 // Kinds returns the names of the anomalies in the order in which they were found. Checkers report
-// causes before their consequences.
+// lost data first, and otherwise causes before their consequences.
 func (r Reading) Kinds() (names []string) {
 	for _, a := range r.Anomalies {
 		if !slices.Contains(names, a.Name) {
@@ -145,11 +145,14 @@ func (r *Reading) GiveUp(format string, args ...any) {
 	}
 }
 
-// Report adds an anomaly whose Story is a single formatted line.
+// Report adds an anomaly whose Story is a single formatted line, about the last of the operations.
 func (r *Reading) Report(name string, ops []*history.Op, format string, args ...any) {
 	a := Anomaly{Name: name, Ops: ops}
 	if r.Counts[name] < MaxExamples {
 		a.Story = evidence.Lines{evidence.Remarkf(format, args...)}
+		if len(ops) > 0 {
+			a.Story[0] = evidence.Of(ops[len(ops)-1], format, args...)
+		}
 	}
 	r.Add(a)
 }
@@ -212,13 +215,32 @@ type Anomaly struct {
 	Ops      []*history.Op `json:"operations,omitempty"`
 	Arrows   []Arrow       `json:"arrows,omitempty"`
 	Captions []string      `json:"-"`
-	// Blamed has the one of the Ops that the history proves wrong, or else those that contradict each
+	// Blamed has those of the Ops that the history proves wrong, or else those that contradict each
 	// other. The other Ops only set up what they contradict. If it is nil, all Ops are blamed.
 	Blamed []*history.Op `json:"-"`
 	// Table shows the data involved, or is nil.
 	Table *Table `json:"table,omitempty"`
 	// Page is the checker's own visualization, a complete HTML page, or "".
 	Page string `json:"-"`
+
+	cited int // how many operations Cite has appended to Ops
+}
+
+// Cite completes the proof: it appends the operations that Ops lacks, and skips nil.
+func (a *Anomaly) Cite(ops ...*history.Op) {
+	for _, op := range ops {
+		if op != nil && !slices.Contains(a.Ops, op) {
+			a.Ops = append(slices.Clip(a.Ops), op)
+			a.cited++
+		}
+	}
+}
+
+// WithoutCited returns the anomaly with only those Ops whose positions depend on its name alone.
+func (a Anomaly) WithoutCited() Anomaly {
+	a.Ops = a.Ops[:len(a.Ops)-a.cited]
+	a.cited = 0
+	return a
 }
 
 // Offenders returns the operations that a display marks as wrong.

@@ -48,8 +48,10 @@ func (r *Reading) LastAnswers(h *history.History, ops []*history.Op) (indexes []
 			r.Add(Anomaly{
 				Name: SilentNode, Ops: tries[:1],
 				Meaning: "A node served no final operation, although no fault was active.",
-				Story: evidence.Remarks(fmt.Sprintf("%s was asked %s and gave no result",
-					node, times(len(tries)))),
+				Story: evidence.Lines{
+					evidence.Of(tries[0], "%s was asked %s and gave no result",
+						node, times(len(tries))),
+				},
 			})
 		}
 	}

@@ -106,6 +106,7 @@ func (s *strict) judge() checker.Reading {
 	if s.found.Verdict == checker.Valid { // otherwise the earlier reads may be what is wrong
 		s.checkKept()
 	}
+	s.found.Lead(Lost)
 	return s.found
 }
 
@@ -137,10 +138,11 @@ func (s *strict) checkEnd() {
 			s.checkSum(r, possible)
 		}
 	}
-	if reads := s.disagreeing(possible); differ(reads) {
-		a := checker.Anomaly{Name: Disagree, Ops: history.Ops(reads)}
+	s.sizeLoss(possible.least)
+	if reads, blamed := s.disagreeing(possible); differ(reads) {
+		a := checker.Anomaly{Name: Disagree, Ops: history.Ops(reads), Blamed: blamed}
 		for _, r := range reads {
-			a.Story = append(a.Story, evidence.Remarkf("%s ends with %d", r.Node, r.Value))
+			a.Story = append(a.Story, evidence.Of(r.Op, "%s ends with %d", r.Node, r.Value))
 		}
 		s.found.Add(a)
 	}
@@ -153,31 +155,53 @@ func (s *strict) checkEnd() {
 	}
 }
 
-// disagreeing returns the final reads to report if they differ. It returns nil if adds of unknown
-// outcome that took effect between the reads can explain all differences.
-func (s *strict) disagreeing(possible sums) []Read {
-	isWrong := func(r Read) bool { return !possible.has(r.Value) }
-	if !differ(s.finals) || slices.ContainsFunc(s.finals, isWrong) {
-		return s.last
+// sizeLoss says in the meaning of Lost how much of the acknowledged sum is missing. A counter does
+// not show which adds those are.
+func (s *strict) sizeLoss(acknowledged int) {
+	for i, a := range s.found.Anomalies {
+		if a.Name != Lost {
+			continue
+		}
+		if lowest := slices.MinFunc(s.finals, byValue).Value; 0 <= lowest && lowest < acknowledged {
+			s.found.Anomalies[i].Meaning = fmt.Sprintf("The lowest final value lacks %d of %d, "+
+				"the sum of the acknowledged adds.", acknowledged-lowest, acknowledged)
+		}
+	}
+}
+
+func byValue(a, b Read) int { return cmp.Compare(a.Value, b.Value) }
+
+// disagreeing returns the final reads to report if they differ. It blames those with impossible
+// values, or else a pair. It returns nil if adds of unknown outcome that took effect between the
+// reads can explain all differences.
+func (s *strict) disagreeing(possible sums) (reads []Read, blamed []*history.Op) {
+	isPossible := func(r Read) bool { return possible.has(r.Value) }
+	if wrong := slices.DeleteFunc(slices.Clone(s.last), isPossible); len(wrong) > 0 {
+		return s.last, history.Ops(wrong)
+	}
+	if !differ(s.finals) {
+		return nil, nil
 	}
 	changes := sumsOf(
 		slices.DeleteFunc(slices.Clone(s.adds), func(a Add) bool { return a.Outcome == history.OK }),
 		func(Add) bool { return true })
-	for _, later := range s.finals {
-		for _, r := range s.finals {
+	finals := slices.DeleteFunc(slices.Clone(s.finals), func(r Read) bool { return !isPossible(r) })
+	for _, later := range finals {
+		for _, r := range finals {
 			if later.Value == r.Value || !checker.MustAgree(later.Op, r.Op) {
 				continue
 			}
 			if !checker.MustAgree(r.Op, later.Op) && changes.has(later.Value-r.Value) {
 				continue
 			}
+			pair := []Read{r, later}
 			if slices.Contains(s.last, r) && slices.Contains(s.last, later) {
-				return s.last
+				return s.last, history.Ops(pair)
 			}
-			return []Read{r, later}
+			return pair, history.Ops(pair)
 		}
 	}
-	return nil
+	return nil, nil
 }
 
 func differ(reads []Read) bool {
@@ -198,13 +222,12 @@ func (s *strict) checkSum(r Read, possible sums) {
 	case r.Value > possible.most || !canAddUpTo(s.adds, possible.most-r.Value):
 		name = Twice // missing adds cannot explain the value
 	}
-	story := []string{fmt.Sprintf("%s ends with %d, which is %d too high",
-		r.Node, r.Value, r.Value-nearest)}
+	by, direction := r.Value-nearest, "high"
 	if r.Value < nearest {
-		story[0] = fmt.Sprintf("%s ends with %d, which is %d too low",
-			r.Node, r.Value, nearest-r.Value)
+		by, direction = -by, "low"
 	}
-	s.found.Add(checker.Anomaly{Name: name, Story: evidence.Remarks(story...), Ops: []*history.Op{r.Op}})
+	s.found.Report(name, []*history.Op{r.Op}, "%s ends with %d, which is %d too %s",
+		r.Node, r.Value, by, direction)
 }
 
 // checkBounds requires that each read lies between the sum of the negative deltas and the sum of
@@ -263,7 +286,6 @@ func (s *strict) checkKept() {
 	possible := sumsOf(s.adds, func(a Add) bool { return a.Outcome == history.Info })
 	adds := slices.DeleteFunc(slices.Clone(s.adds),
 		func(a Add) bool { return a.Outcome != history.OK })
-	byValue := func(a, b Read) int { return cmp.Compare(a.Value, b.Value) }
 	low, high := slices.MinFunc(s.finals, byValue).Value, slices.MaxFunc(s.finals, byValue).Value
 	least, most := 0, 0
 	for _, r := range history.ByReturn(s.reads) {
@@ -298,11 +320,11 @@ func (s *strict) reportDropped(earlier, final Read, total int, bound string) {
 	s.found.Add(checker.Anomaly{
 		Name: name, Ops: []*history.Op{earlier.Op, final.Op},
 		Meaning: "The final value lacks an add that an earlier read included.",
-		Story: evidence.Remarks(
-			fmt.Sprintf("%s returned %d at %v, which needs %d from unacknowledged adds",
+		Story: evidence.Lines{
+			evidence.Of(earlier.Op, "%s returned %d at %v, which needs %d from unacknowledged adds",
 				earlier.Node, earlier.Value, ms(earlier.Returned), total),
-			fmt.Sprintf("%s ends with %d instead of %s", final.Node, final.Value, bound),
-		),
+			evidence.Of(final.Op, "%s ends with %d instead of %s", final.Node, final.Value, bound),
+		},
 	})
 }
 

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -163,6 +164,25 @@ func TestTooManySumsToListStillHaveBounds(t *testing.T) {
 		if r := counters.Check(&history.History{}, adds, reads); r.Official.Verdict != checker.Invalid {
 			t.Errorf("%d: %+v", value, r.Official)
 		}
+	}
+}
+
+func TestLossLeadsWithItsSize(t *testing.T) {
+	t.Parallel()
+	adds := []counters.Add{{Op: op("n0", history.Load, history.OK, 0), Delta: 5}}
+	reads := []counters.Read{
+		{Op: op("n0", history.Final, history.OK, 2), Value: 6},
+		{Op: op("n1", history.Final, history.OK, 4), Value: 2},
+		{Op: op("n2", history.Final, history.OK, 6), Value: 5},
+	}
+	h := &history.History{Nodes: []string{"n0", "n1", "n2"}}
+	all := counters.Check(h, adds, reads).Strict.Anomalies
+	if !strings.Contains(all[0].Meaning, "lacks 3 of 5") {
+		t.Errorf("the first anomaly is %+v", all[0])
+	}
+	a := all[2]
+	if a.Name != counters.Disagree || !slices.Equal(a.Offenders(), history.Ops(reads[:2])) {
+		t.Errorf("the wrong reads are not blamed: %+v", a)
 	}
 }
 

@@ -200,6 +200,13 @@ func TestOracle(t *testing.T) {
 	})
 }
 
+// A read of a counter needs all adds as they are.
+func TestListedOperationsAreIllegal(t *testing.T) {
+	t.Parallel()
+	subject.CheckListed(t, func(add *history.Op) *history.Op { return add },
+		func(r *run) oracletest.Oracle { return oracle{run: r, served: r.Served()} })
+}
+
 func TestNoPrefixOfAValidHistoryIsInvalid(t *testing.T) {
 	t.Parallel()
 	subject.CheckPrefixes(t, short.Runs[uint64](10_000))

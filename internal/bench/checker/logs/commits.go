@@ -12,7 +12,7 @@ import (
 type commits struct {
 	all    []commit
 	known  map[int64]bool // their offsets
-	latest *history.Op    // the acknowledged commit that was invoked last, or nil
+	latest *commit        // the acknowledged commit that was invoked last, or nil
 }
 
 type commit struct {
@@ -25,11 +25,23 @@ type commit struct {
 func (c commits) least() int64 {
 	offset := int64(math.MaxInt64)
 	for _, one := range c.all {
-		if !one.Before(c.latest) {
+		if !one.Before(c.latest.Op) {
 			offset = min(offset, one.offset)
 		}
 	}
 	return offset
+}
+
+// proveLoss returns the proof that a listing is out of date: the latest commit follows all those of
+// the listed offset.
+func (c commits) proveLoss(listing *history.Op, listed int64) proof {
+	p := proof{ops: []*history.Op{c.latest.Op, listing}, blamed: []*history.Op{listing}}
+	for _, one := range c.all {
+		if one.offset == listed {
+			p.cited = append(p.cited, one.Op)
+		}
+	}
+	return p
 }
 
 func collectCommits(steps []Step) map[string]commits {
@@ -46,7 +58,7 @@ func collectCommits(steps []Step) map[string]commits {
 			}
 			c.all, c.known[offset] = append(c.all, commit{s.Op, offset}), true
 			if s.Outcome == history.OK {
-				c.latest = s.Op
+				c.latest = &commit{s.Op, offset}
 			}
 			all[key] = c
 		}
@@ -68,7 +80,7 @@ func (r *reading) checkCommits(steps []Step) {
 		}
 		for _, key := range slices.Sorted(maps.Keys(list.Offsets)) {
 			if !slices.Contains(list.Keys, key) {
-				r.report(UnaskedKey, r.of(key), unknownOffset, []*history.Op{s.Op},
+				r.report(UnaskedKey, r.of(key), unknownOffset, against(s.Op),
 					"%s lists a committed offset of key %s, which was not requested", who(s.Op), key)
 			}
 		}
@@ -80,17 +92,17 @@ func (r *reading) checkListed(op *history.Op, key string, list List, c commits) 
 	offset, listed := list.Offsets[key]
 	switch {
 	case listed && !c.known[offset]:
-		r.report(PhantomCommit, r.of(key), offset, []*history.Op{op},
+		r.report(PhantomCommit, r.of(key), offset, against(op),
 			"%s lists offset %d of key %s as committed, but no client committed it", who(op), offset, key)
 	case c.latest == nil:
 	case !listed && c.least() == 0: // a client without a committed offset starts at 0 too
 	case !listed:
-		r.report(LostCommit, r.of(key), c.least(), []*history.Op{c.latest, op},
+		r.report(LostCommit, r.of(key), c.least(), c.proveLoss(op, 0),
 			"%s acknowledged a committed offset of key %s, but %s lists none at the end",
-			who(c.latest), key, who(op))
+			who(c.latest.Op), key, who(op))
 	case offset < c.least():
-		r.report(LostCommit, r.of(key), offset, []*history.Op{c.latest, op},
+		r.report(LostCommit, r.of(key), offset, c.proveLoss(op, offset),
 			"%s lists offset %d of key %s as committed, but %d was committed after that",
-			who(op), offset, key, c.least())
+			who(op), offset, key, c.latest.offset)
 	}
 }

@@ -1,6 +1,7 @@
 package logs
 
 import (
+	"maps"
 	"slices"
 
 	"maelraft/internal/bench/history"
@@ -13,7 +14,8 @@ type ending struct {
 	isCut          bool // the final operations may continue beyond the history
 	readsToEnd     bool // the history is from a test that ends in the bench's way
 	hasHiddenPolls bool // see mayHideMessages
-	hasGivenUp     bool // one of Maelstrom's final clients has got all that it can
+	// lastPoll is that of one of Maelstrom's final clients that has got all that it can, or nil.
+	lastPoll *history.Op
 }
 
 func (all logs) findEnding(steps []Step) (e ending) {
@@ -35,7 +37,9 @@ func (all logs) findEnding(steps []Step) (e ending) {
 		}
 	}
 	e.readsToEnd = hasPhases && !hasFinalAssign
-	e.hasGivenUp = !e.isCut && all.finalClientGivesUp(steps, lastSend)
+	if !e.isCut {
+		e.lastPoll = all.finalClientGivesUp(steps, lastSend)
+	}
 	return e
 }
 
@@ -46,8 +50,8 @@ func (p Poll) mayHideMessages(op *history.Op) bool {
 }
 
 // finalClientGivesUp looks for Maelstrom's final clients: new processes that are assigned all
-// written keys after the last send. It reports whether the polls of one have come to an end.
-func (all logs) finalClientGivesUp(steps []Step, lastSend int) bool {
+// written keys after the last send. It returns the last poll of one that has ended, or nil.
+func (all logs) finalClientGivesUp(steps []Step, lastSend int) *history.Op {
 	isKnown := map[int]bool{}
 	finals := map[int][]Step{} // the polls of each final client
 	for i, s := range steps {
@@ -64,12 +68,12 @@ func (all logs) finalClientGivesUp(steps []Step, lastSend int) bool {
 		}
 		isKnown[s.Process] = true
 	}
-	for _, polls := range finals {
-		if len(polls) > 0 && haveEnded(polls) {
-			return true
+	for _, process := range slices.Sorted(maps.Keys(finals)) {
+		if polls := finals[process]; len(polls) > 0 && haveEnded(polls) {
+			return polls[len(polls)-1].Op
 		}
 	}
-	return false
+	return nil
 }
 
 // areWithin reports whether keys has the key of every acknowledged message.

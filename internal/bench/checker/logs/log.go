@@ -11,12 +11,12 @@ import (
 type log struct {
 	key          string
 	values       map[string]*value
-	order        []*value           // the values, in order of first observation
-	at           map[int64][]*value // by offset; a correct log has one value per offset
-	offsets      []int64            // the occupied offsets, sorted
-	seen         map[Message]bool
-	observations []observation // in order of invocation
-	ends         []*history.Op // the final operations that polled the whole log
+	order        []*value                // the values, in order of first observation
+	at           map[int64][]*value      // by offset; a correct log has one value per offset
+	offsets      []int64                 // the occupied offsets, sorted
+	seen         map[Message]*history.Op // the first send or poll that showed a message
+	observations []observation           // in order of invocation
+	ends         []*history.Op           // the final operations that polled the whole log
 }
 
 // observation is the messages of one log that an operation sent or polled.
@@ -75,14 +75,14 @@ func collect(steps []Step) logs {
 			if s.Outcome == history.OK {
 				l.observations = append(l.observations,
 					observation{s.Op, true, []Message{did.Message}})
-				l.place(did.Message)
+				l.place(did.Message, s.Op)
 			}
 		case Poll:
 			for _, part := range did.Parts {
 				l := all.of(part.Key)
 				l.observations = append(l.observations, observation{s.Op, false, part.Messages})
 				for _, m := range part.Messages {
-					l.place(m).addPoll(s.Op)
+					l.place(m, s.Op).addPoll(s.Op)
 				}
 			}
 		}
@@ -101,7 +101,8 @@ func (all logs) of(key string) *log {
 	l := all[key]
 	if l == nil {
 		l = &log{
-			key: key, values: map[string]*value{}, at: map[int64][]*value{}, seen: map[Message]bool{},
+			key: key, values: map[string]*value{}, at: map[int64][]*value{},
+			seen: map[Message]*history.Op{},
 		}
 		all[key] = l
 	}
@@ -126,11 +127,14 @@ func (l *log) value(text string) *value {
 	return v
 }
 
-// place records that a value was observed at an offset.
-func (l *log) place(m Message) *value {
+// witness returns the first operation that showed a value at an offset.
+func (l *log) witness(v *value, offset int64) *history.Op { return l.seen[Message{offset, v.text}] }
+
+// place records that an operation has shown a value at an offset.
+func (l *log) place(m Message, by *history.Op) *value {
 	v := l.value(m.Value)
-	if !l.seen[m] {
-		l.seen[m] = true
+	if l.seen[m] == nil {
+		l.seen[m] = by
 		v.offsets = append(v.offsets, m.Offset)
 		l.at[m.Offset] = append(l.at[m.Offset], v)
 	}

@@ -121,6 +121,7 @@ func strict(steps []Step) *reading {
 	if !end.isCut { // otherwise a later attempt may have succeeded
 		r.checkSilence(steps)
 	}
+	r.leadWithLoss()
 	if !isDecided && r.Verdict == checker.Valid {
 		r.GiveUp("the final polls are missing or incomplete, so the history does not show " +
 			"whether every message was kept")

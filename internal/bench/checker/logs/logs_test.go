@@ -542,3 +542,30 @@ func TestMoreUnacknowledgedLossesThanExamples(t *testing.T) {
 		t.Errorf("%v, with %d examples", r.Counts, len(r.Anomalies))
 	}
 }
+
+func TestLossLeadsWithItsSizeAndOffenders(t *testing.T) {
+	t.Parallel()
+	var steps []logs.Step
+	step := func(did any) *history.Op {
+		n := len(steps)
+		op := &history.Op{Outcome: history.OK, Invoked: history.Moment{Index: 2 * n}}
+		op.Returned = history.Moment{Index: 2*n + 1, Time: time.Duration(n) * time.Second}
+		steps = append(steps, logs.Step{Op: op, Did: did})
+		return op
+	}
+	kept := logs.Message{Offset: 0, Value: "2"}
+	step(logs.Assign{Keys: []string{"a"}})
+	first := step(logs.Send{Key: "a", Value: "1"})
+	second := step(logs.Send{Key: "a", Message: kept})
+	poll := step(logs.Poll{Parts: []logs.Part{{Key: "a", Messages: []logs.Message{kept}}}})
+	all := logs.Check(steps).Strict.Anomalies
+	const want = "1 of 2 acknowledged messages is lost, at 1.0 s: missing from a node's polls."
+	if a := all[0]; a.Meaning != want || !slices.Equal(a.Offenders(), []*history.Op{poll}) {
+		t.Errorf("the first anomaly is %+v", a)
+	}
+	for _, a := range all[1:] {
+		if !slices.Equal(a.Offenders(), []*history.Op{first, second}) {
+			t.Errorf("%s does not blame both sends", a.Name)
+		}
+	}
+}

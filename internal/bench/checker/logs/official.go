@@ -46,7 +46,7 @@ func (r *reading) checkUnpolled(l *log) {
 		if v.offsets[0] <= highest {
 			r.reportLost(l, v)
 		}
-		r.reportUnseen(l, v)
+		r.reportUnseen(l, v, nil)
 	}
 }
 
@@ -186,11 +186,11 @@ func (r *reading) compare(
 		return
 	}
 	if to <= from {
-		r.report(back, l, l.offsets[to], []*history.Op{op},
+		r.report(back, l, l.offsets[to], against(op),
 			"%s has %s at position %d of key %s, after position %d", who(op), text, to, key, from)
 	}
 	if to > from+1 && skip != "" {
-		r.report(skip, l, l.offsets[to], []*history.Op{op},
+		r.report(skip, l, l.offsets[to], against(op),
 			"%s has %s at position %d of key %s, right after position %d", who(op), text, to, key, from)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"maelraft/internal/bench/checker"
+	"maelraft/internal/bench/evidence"
 	"maelraft/internal/bench/history"
 )
 
@@ -15,25 +16,49 @@ import (
 type reading struct {
 	checker.Reading
 	logs
-	first *log // the first log with an anomaly, or nil
+	first *log                 // the first log with an anomaly, or nil
+	lost  map[*history.Op]bool // the acknowledged sends whose messages are lost
 }
 
 func newReading(steps []Step) *reading {
-	return &reading{Verdict: checker.Valid, logs: collect(steps)}
+	return &reading{Verdict: checker.Valid, logs: collect(steps), lost: map[*history.Op]bool{}}
+}
+
+// proof has the operations of an anomaly.
+type proof struct {
+	ops    []*history.Op // those that it is about
+	blamed []*history.Op // the wrong one or the contradicting pair; the story is about the last
+	cited  []*history.Op // others without which they do not contradict each other; may contain nil
+}
+
+// against returns a proof about one wrong operation.
+func against(op *history.Op, cited ...*history.Op) proof {
+	return proof{ops: []*history.Op{op}, blamed: []*history.Op{op}, cited: cited}
+}
+
+// pair returns two operations to blame, or one if it contradicts itself.
+func pair(a, b *history.Op) []*history.Op { return slices.Compact([]*history.Op{a, b}) }
+
+// blameMissing returns what to blame if a poll lacks a message that the witness has shown. The poll
+// alone is wrong if the message was acknowledged before it began.
+func blameMissing(v *value, witness, poll *history.Op) []*history.Op {
+	if witness == v.sent && witness.Before(poll) {
+		return []*history.Op{poll}
+	}
+	return pair(witness, poll)
 }
 
 // report adds an anomaly at an offset of a log, with a table of the sends and polls near that
 // offset.
-func (r *reading) report(
-	name string, l *log, offset int64, ops []*history.Op, format string, args ...any,
-) {
-	before := len(r.Anomalies)
-	r.Report(name, ops, format, args...)
-	if len(r.Anomalies) > before { // the anomaly was kept as an example
-		a := &r.Anomalies[before]
-		a.Key, a.Offset, a.Table = l.key, offset, l.quote(offset, ops)
+func (r *reading) report(name string, l *log, offset int64, p proof, format string, args ...any) {
+	a := checker.Anomaly{Name: name, Key: l.key, Offset: offset, Ops: p.ops, Blamed: p.blamed}
+	if r.Counts[name] < checker.MaxExamples { // the others are only counted
+		a.Cite(slices.Concat(p.blamed, p.cited)...)
+		a.Story = evidence.Lines{evidence.Of(p.blamed[len(p.blamed)-1], format, args...)}
+		a.Table = l.quote(offset, slices.Concat(p.ops, p.blamed))
 		r.first = cmp.Or(r.first, l)
 	}
+	r.Add(a)
 }
 
 const (

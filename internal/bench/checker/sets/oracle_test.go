@@ -147,6 +147,12 @@ func TestOracle(t *testing.T) {
 	})
 }
 
+func TestListedOperationsAreIllegal(t *testing.T) {
+	t.Parallel()
+	subject.CheckListed(t, oracletest.Unobliging,
+		func(r *run) oracletest.Oracle { return oracle{run: r, served: r.Served()} })
+}
+
 func TestNoPrefixOfAValidHistoryIsInvalid(t *testing.T) {
 	t.Parallel()
 	subject.CheckPrefixes(t, short.Runs[uint64](6000))

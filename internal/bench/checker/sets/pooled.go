@@ -32,12 +32,12 @@ type pooled struct {
 	reads []Read // the successful reads, in order of invocation
 	// elements is sorted, and the slices after it are parallel to it.
 	elements []int
-	added    []int            // event index of the invocation of its add
+	added    []*history.Op    // its first add
 	known    []history.Moment // the first event that proves that it exists
 	isAcked  []bool           // an add of it has succeeded
 	present  []int            // index of the last read that has it, or -1
 	absent   []int            // index of the last read that lacks it, or -1
-	// oldest[i] is the minimum of added[i:].
+	// oldest[i] is the index of the earliest invocation in added[i:].
 	oldest []int
 }
 
@@ -61,7 +61,8 @@ func newPooled(adds []Add) *pooled {
 			continue // added again, which changes nothing for the verdict
 		}
 		p.elements = append(p.elements, a.Element)
-		p.added = append(p.added, a.Invoked.Index)
+		p.added = append(p.added, a.Op)
+		p.oldest = append(p.oldest, a.Invoked.Index)
 		known := history.Moment{Index: math.MaxInt}
 		if a.Outcome == history.OK {
 			known = a.Returned
@@ -71,7 +72,6 @@ func newPooled(adds []Add) *pooled {
 	}
 	p.present = slices.Repeat([]int{-1}, len(p.elements))
 	p.absent = slices.Clone(p.present)
-	p.oldest = slices.Clone(p.added)
 	for i := len(p.oldest) - 2; i >= 0; i-- {
 		p.oldest[i] = min(p.oldest[i], p.oldest[i+1])
 	}
@@ -85,10 +85,11 @@ func (p *pooled) findKnown() {
 		p.parts(r, func(from, to int, has bool) {
 			if has {
 				open.visit(from, to, func(i int) bool {
-					if p.added[i] < r.Returned.Index && r.Returned.Index < p.known[i].Index {
+					isAdded := p.added[i].Invoked.Index < r.Returned.Index
+					if isAdded && r.Returned.Index < p.known[i].Index {
 						p.known[i] = r.Returned
 					}
-					return p.added[i] < r.Returned.Index
+					return isAdded
 				})
 			}
 		})
@@ -105,7 +106,7 @@ func (p *pooled) findLast() {
 				open, last = present, p.present
 			}
 			open.visit(from, to, func(i int) bool {
-				if p.added[i] > r.Returned.Index {
+				if p.added[i].Invoked.Index > r.Returned.Index {
 					return false
 				}
 				last[i] = place
@@ -182,8 +183,8 @@ func (p *pooled) judge(noun string) (found checker.Reading, figures []checker.Fi
 			found.Report(Lost, []*history.Op{p.reads[absent].Op},
 				"%s %d was known to exist at %v, but the last read lacks it",
 				noun, element, ms(p.known[i]))
-			if lost <= checker.MaxExamples && !p.isAcked[i] {
-				found.Anomalies[lost-1].Meaning = onlyReadMeaning
+			if lost <= checker.MaxExamples {
+				p.complete(&found.Anomalies[lost-1], i)
 			}
 		default:
 			found.List("never-read", element)
@@ -202,6 +203,21 @@ func (p *pooled) judge(noun string) (found checker.Reading, figures []checker.Fi
 	count(StaleCount, stale)
 	return found, slices.Concat(figures,
 		quantiles("stable-latency", latencies), quantiles("lost-latency", lostLatencies))
+}
+
+// complete cites the add of the lost element i, and the read that first returned it if that is how
+// it became known.
+func (p *pooled) complete(a *checker.Anomaly, i int) {
+	a.Blamed = a.Ops
+	a.Cite(p.added[i])
+	isFirst := func(r Read) bool { return r.Returned == p.known[i] }
+	if at := slices.IndexFunc(p.reads, isFirst); at >= 0 {
+		a.Cite(p.reads[at].Op)
+		a.Blamed = []*history.Op{p.reads[at].Op, a.Ops[0]}
+	}
+	if !p.isAcked[i] {
+		a.Meaning = onlyReadMeaning
+	}
 }
 
 // latency returns the whole milliseconds from when element i was known until a read, or 0 if there

@@ -39,6 +39,7 @@ func Check(h *history.History, noun string, adds []Add, reads []Read) checker.Re
 	answered := slices.DeleteFunc(slices.Clone(reads),
 		func(r Read) bool { return r.Outcome != history.OK })
 	official, figures := pool(noun, adds, answered)
+	sizeLoss(&official, noun, adds, official.Lists["lost"], "the last read")
 	figures = append(figures, density(h, answered)...)
 	s := strict{History: h, noun: noun, adds: adds, reads: answered, all: reads}
 	r := checker.Result{Official: official, Strict: s.judge(), Figures: figures, Chart: s.chart()}
@@ -56,6 +57,33 @@ func Check(h *history.History, noun string, adds []Add, reads []Read) checker.Re
 
 // onlyReadMeaning is the meaning of Lost for an element that was not acknowledged.
 const onlyReadMeaning = "At the end, a node lacks what a read has returned."
+
+// firstAcknowledged returns, by element, the add that was acknowledged first.
+func firstAcknowledged(adds []Add) map[int]Add {
+	first := map[int]Add{}
+	for _, a := range slices.Backward(history.ByReturn(adds)) {
+		if a.Outcome == history.OK {
+			first[a.Element] = a
+		}
+	}
+	return first
+}
+
+// sizeLoss gives the lost elements that were acknowledged their number as a meaning. where names
+// the read that lacks them.
+func sizeLoss(r *checker.Reading, noun string, adds []Add, elements []int, where string) {
+	if len(elements) == 0 {
+		return
+	}
+	first := firstAcknowledged(adds)
+	var lost []*history.Op
+	for _, element := range elements {
+		if add, isAcknowledged := first[element]; isAcknowledged {
+			lost = append(lost, add.Op)
+		}
+	}
+	r.SizeLoss(checker.Loss{Lost: lost, Of: len(first), Noun: noun, From: where}, Lost)
+}
 
 // ReadDensity is the name of a figure: the rate of reads per node, which limits the resolution of
 // stable latencies.

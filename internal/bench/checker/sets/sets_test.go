@@ -365,6 +365,39 @@ func TestFaultFreeLossIsReportedFirst(t *testing.T) {
 		if a := r.Anomalies[i]; !strings.HasSuffix(a.Story.Strings()[0], want) ||
 			!strings.Contains(want, "element "+a.Table.Head[1]+" ") {
 			t.Errorf("%d: %+v", i, a)
+		} else if !strings.Contains(a.Table.Caption, "8 of 30") {
+			t.Errorf("the table does not count all lost elements: %s", a.Table.Caption)
+		}
+	}
+}
+
+// A read is wrong about an acknowledged add. About any other, it only contradicts another read.
+func TestLossLeadsWithItsSizeAndOffenders(t *testing.T) {
+	t.Parallel()
+	adds := []sets.Add{
+		{Op: op("n0", history.Load, history.OK, 0, 3100), Element: 0},
+		{Op: op("n0", history.Load, history.OK, 1, 9400), Element: 1},
+		{Op: op("n0", history.Load, history.OK, 2, 9900), Element: 2},
+		{Op: op("n0", history.Load, history.Info, 3, 4), Element: 3},
+	}
+	reads := []sets.Read{
+		{Op: op("n0", history.Load, history.OK, 9500, 9501), Set: setOf(0, 1, 3)},
+		{Op: op("n0", history.Final, history.OK, 20_000, 20_001), Set: setOf(2)},
+	}
+	r := sets.Check(&history.History{Nodes: []string{"n0"}}, "element", adds, reads)
+	for _, reading := range []checker.Reading{r.Strict, r.Official} {
+		const want = "2 of 3 acknowledged elements are lost, between 3.1 and 9.4 s: "
+		if got := reading.Anomalies[0].Meaning; !strings.HasPrefix(got, want) {
+			t.Errorf("the first anomaly means %q", got)
+		}
+		for _, a := range reading.Anomalies {
+			want := history.Ops(reads[1:])
+			if slices.Contains(a.Ops, adds[3].Op) {
+				want = history.Ops(reads)
+			}
+			if !slices.Equal(a.Offenders(), want) {
+				t.Errorf("%v blames %d operations, want %d", a.Story, len(a.Offenders()), len(want))
+			}
 		}
 	}
 }

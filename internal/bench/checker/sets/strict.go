@@ -24,6 +24,7 @@ type strict struct {
 	read      history.Ranges // the elements that any read has returned, except for phantoms
 	firstRead map[int]Read   // for each of those, the read that returned it first
 	onlyRead  history.Ranges // the lost elements that were read, but not acknowledged
+	isGarbled bool           // a read has returned a non-integer
 }
 
 func (s *strict) judge() checker.Reading {
@@ -37,6 +38,9 @@ func (s *strict) judge() checker.Reading {
 		s.checkMonotonic(run)
 	}
 	s.checkEnd()
+	if !s.isGarbled { // an element that is returned in another form only seems lost
+		s.found.Lead(Lost)
+	}
 	return s.found
 }
 
@@ -110,21 +114,21 @@ func (s *strict) checkContents() {
 func (s *strict) checkRead(r Read, given history.Ranges, old *reported) {
 	if len(r.Foreign) > 0 && !old.foreign {
 		old.foreign = true
+		s.isGarbled = true
 		s.found.Add(checker.Anomaly{
 			Name: Phantom, Ops: []*history.Op{r.Op},
 			Meaning: "A read returned a non-integer, but clients add only integers.",
-			Story: evidence.Remarks(fmt.Sprintf("%s returns %s%s",
-				r.Node, r.Foreign[0], s.asText(r.Foreign[0]))),
+			Story: evidence.Lines{
+				evidence.Of(r.Op, "%s returns %s%s", r.Node, r.Foreign[0], s.asText(r.Foreign[0])),
+			},
 		})
 	}
 	phantoms, duplicates := r.Elements.Minus(given).Minus(old.phantoms), r.Twice.Minus(old.duplicates)
 	s.report(Phantom, phantoms, func(e int) checker.Anomaly { return s.phantom(r, e) })
 	s.report(Duplicate, duplicates, func(e int) checker.Anomaly {
-		return checker.Anomaly{
-			Ops: []*history.Op{r.Op},
-			Story: evidence.Remarks(fmt.Sprintf("%s returns %s %d more than once at %v",
-				r.Node, s.noun, e, ms(r.Returned))),
-		}
+		line := evidence.Of(r.Op, "%s returns %s %d more than once at %v",
+			r.Node, s.noun, e, ms(r.Returned))
+		return checker.Anomaly{Ops: []*history.Op{r.Op}, Story: evidence.Lines{line}}
 	})
 	old.phantoms.Add(phantoms)
 	old.duplicates.Add(duplicates)
@@ -147,17 +151,20 @@ func (s *strict) phantom(r Read, element int) checker.Anomaly {
 		switch {
 		case a.Element != element:
 		case a.Outcome == history.Fail && a.Invoked.Index < r.Returned.Index:
-			return checker.Anomaly{Ops: []*history.Op{a.Op, r.Op}, Story: evidence.Remarks(fmt.Sprintf(
-				"%s rejected %s %d at %v (%v), but %s returns it",
-				a.Node, s.noun, element, ms(a.Returned), a.Code, r.Node))}
+			line := evidence.Of(r.Op, "%s rejected %s %d at %v (%v), but %s returns it",
+				a.Node, s.noun, element, ms(a.Returned), a.Code, r.Node)
+			return checker.Anomaly{Ops: []*history.Op{a.Op, r.Op}, Story: evidence.Lines{line}}
 		case a.Invoked.Index > r.Returned.Index:
-			return checker.Anomaly{Ops: []*history.Op{r.Op, a.Op}, Story: evidence.Remarks(fmt.Sprintf(
-				"%s returns %s %d at %v, but no client added it until %v",
-				r.Node, s.noun, element, ms(r.Returned), ms(a.Invoked)))}
+			line := evidence.Of(r.Op, "%s returns %s %d at %v, but no client added it until %v",
+				r.Node, s.noun, element, ms(r.Returned), ms(a.Invoked))
+			return checker.Anomaly{
+				Ops: []*history.Op{r.Op, a.Op}, Blamed: []*history.Op{r.Op},
+				Story: evidence.Lines{line},
+			}
 		}
 	}
-	return checker.Anomaly{Ops: []*history.Op{r.Op}, Story: evidence.Remarks(fmt.Sprintf(
-		"%s returns %s %d, which no client added", r.Node, s.noun, element))}
+	line := evidence.Of(r.Op, "%s returns %s %d, which no client added", r.Node, s.noun, element)
+	return checker.Anomaly{Ops: []*history.Op{r.Op}, Story: evidence.Lines{line}}
 }
 
 // checkMonotonic requires that each read of one run of a node includes all elements of its
@@ -170,18 +177,30 @@ func (s *strict) checkMonotonic(reads []Read) {
 			had, ended = had.Plus(ended[0].Elements), ended[1:]
 		}
 		gone := had.Minus(r.Elements)
-		s.report(Forgotten, gone, func(e int) checker.Anomaly {
-			earlier := reads[slices.IndexFunc(reads,
-				func(r Read) bool { return r.Elements.Has(e) })]
-			return checker.Anomaly{
-				Ops: []*history.Op{earlier.Op, r.Op},
-				Story: evidence.Remarks(fmt.Sprintf(
-					"%s has %s %d at %v, but no longer at %v",
-					r.Node, s.noun, e, ms(earlier.Returned), ms(r.Invoked))),
-			}
-		})
+		s.report(Forgotten, gone, func(e int) checker.Anomaly { return s.forgotten(e, r, reads) })
 		had = had.Minus(gone)
 	}
+}
+
+// forgotten describes an element that a read lacks, although an earlier one of its run has it. That
+// one is as likely to be wrong, unless the element was acknowledged.
+func (s *strict) forgotten(element int, r Read, run []Read) checker.Anomaly {
+	earlier := run[slices.IndexFunc(run,
+		func(other Read) bool { return other.Elements.Has(element) && other.Before(r.Op) })]
+	line := evidence.Of(r.Op, "%s has %s %d at %v, but no longer at %v",
+		r.Node, s.noun, element, ms(earlier.Returned), ms(r.Invoked))
+	pair := []*history.Op{earlier.Op, r.Op}
+	a := checker.Anomaly{Ops: pair, Blamed: pair, Story: evidence.Lines{line}}
+	for _, add := range s.adds {
+		if add.Element != element || add.Outcome == history.Fail {
+			continue
+		}
+		a.Cite(add.Op)
+		if add.Before(r.Op) && !earlier.Before(add.Op) {
+			a.Blamed = []*history.Op{r.Op}
+		}
+	}
+	return a
 }
 
 // offered returns the elements of the adds that did not fail, in order of invocation.
@@ -276,16 +295,18 @@ func (s *strict) readButMissing(final Read, elements history.Ranges) history.Ran
 // that no fault explains out of the examples.
 func (s *strict) reportLost(acknowledged history.Ranges, last []Read) {
 	faultFree, others := s.faultFree(acknowledged), acknowledged.Plus(s.onlyRead)
+	total := others.Len()
 	for _, part := range []history.Ranges{faultFree, acknowledged.Minus(faultFree), s.onlyRead} {
 		first := part.First()
 		s.report(Lost, first, func(e int) checker.Anomaly {
 			a := s.lost(e, last)
-			a.Table = s.whoLacks(part, last)
+			a.Table = s.whoLacks(part, total, last)
 			return a
 		})
 		others = others.Minus(first)
 	}
 	s.report(Lost, others, func(e int) checker.Anomaly { return s.lost(e, last) })
+	sizeLoss(&s.found, s.noun, s.adds, slices.Collect(acknowledged.All()), "a node's final read")
 }
 
 // propagationTime is how long an acknowledged element has to reach all nodes. A fault that starts
@@ -314,17 +335,15 @@ type origin struct {
 	at, known history.Moment
 }
 
-// originOf returns the first acknowledged add of a lost element. If the element was only read, it
-// returns the first add that did not fail.
+// originOf returns the add of a lost element that was acknowledged first. If the element was only
+// read, it returns the first add that did not fail.
 func (s *strict) originOf(element int) origin {
-	onlyRead := s.onlyRead.Has(element)
-	add := s.adds[slices.IndexFunc(s.adds, func(a Add) bool {
-		mayExplainRead := onlyRead && a.Outcome != history.Fail
-		return a.Element == element && (a.Outcome == history.OK || mayExplainRead)
-	})]
-	if onlyRead {
-		return origin{add, add.Invoked, s.firstRead[element].Returned}
+	adds := slices.DeleteFunc(slices.Clone(s.adds),
+		func(a Add) bool { return a.Element != element || a.Outcome == history.Fail })
+	if s.onlyRead.Has(element) {
+		return origin{adds[0], adds[0].Invoked, s.firstRead[element].Returned}
 	}
+	add := firstAcknowledged(adds)[element]
 	return origin{add, add.Returned, add.Returned}
 }
 
@@ -332,37 +351,53 @@ func (s *strict) originOf(element int) origin {
 // end, and whether a fault separated them.
 func (s *strict) lost(element int, last []Read) checker.Anomaly {
 	add := s.originOf(element)
-	a := checker.Anomaly{Ops: []*history.Op{add.Op}}
-	var lacking, forgetful []string
-	for _, r := range last {
-		if !r.Elements.Has(element) {
-			lacking = append(lacking, r.Node)
-			if s.firstWith(element, r) >= 0 {
-				forgetful = append(forgetful, r.Node)
-			}
-			a.Ops = append(a.Ops, r.Op)
-		}
+	lacking := slices.DeleteFunc(slices.Clone(last),
+		func(r Read) bool { return r.Elements.Has(element) || !s.isDue(add, r) })
+	a := checker.Anomaly{
+		Blamed: history.Ops(lacking),
+		Ops:    append([]*history.Op{add.Op}, history.Ops(lacking)...),
+		Story:  evidence.Lines{s.describeAdd(add, nodesOf(lacking))},
 	}
-	a.Story = evidence.Remarks(s.describeAdd(add, lacking))
 	if s.onlyRead.Has(element) {
+		first := s.firstRead[element].Op
 		a.Meaning = onlyReadMeaning
-		a.Story = append(a.Story, evidence.Remarkf("%s did not acknowledge it, but %s returned it in "+
-			"a read at %v", add.Node, s.firstRead[element].Node, ms(add.known)))
+		a.Cite(first)
+		a.Blamed = []*history.Op{first, lacking[0].Op} // the add need not have taken effect
+		a.Story = append(a.Story, evidence.Of(first,
+			"%s did not acknowledge it, but %s returned it in a read at %v",
+			add.Node, first.Node, ms(add.known)))
 	}
 	for _, kill := range s.Kills(add.Node) {
 		if kill.Index > add.known.Index && len(lacking) == len(last) {
-			a.Story = append(a.Story, evidence.Remarks(fmt.Sprintf("%s was killed at %v", add.Node, ms(kill)),
-				"no node had it at the end")...)
+			a.Story = append(a.Story, evidence.Remarkf("%s was killed at %v", add.Node, ms(kill)),
+				evidence.Of(lacking[0].Op, "no node had it at the end"))
 			return a
 		}
 	}
-	describeMissing(&a, lacking, forgetful)
+	a.Story = append(a.Story, s.describeMissing(element, lacking)...)
 	return a
+}
+
+// isDue reports whether a final read must include the element of an add.
+func (s *strict) isDue(add origin, final Read) bool {
+	if add.Before(final.Op) {
+		return true
+	}
+	isOffered := add.Invoked.Index < final.Invoked.Index
+	return isOffered && s.onlyRead.Has(add.Element) &&
+		checker.MustAgree(final.Op, s.firstRead[add.Element].Op)
+}
+
+func nodesOf(reads []Read) (nodes []string) {
+	for _, r := range reads {
+		nodes = append(nodes, r.Node)
+	}
+	return nodes
 }
 
 // describeAdd says where and when a lost element was added, and which of the nodes that lack it
 // were out of reach then.
-func (s *strict) describeAdd(add origin, lacking []string) string {
+func (s *strict) describeAdd(add origin, lacking []string) evidence.Line {
 	did := "acknowledged"
 	if s.onlyRead.Has(add.Element) {
 		did = "got"
@@ -374,21 +409,29 @@ func (s *strict) describeAdd(add origin, lacking []string) string {
 	if len(cut) > 0 {
 		text += ", while it was partitioned from " + printable.List(cut)
 	}
-	return text
+	return evidence.Of(add.Op, "%s", text)
 }
 
 // describeMissing distinguishes nodes that once had the element from nodes that never returned it,
 // because the two point to different bugs.
-func describeMissing(a *checker.Anomaly, lacking, forgetful []string) {
-	without := slices.DeleteFunc(lacking,
-		func(node string) bool { return slices.Contains(forgetful, node) })
+func (s *strict) describeMissing(element int, lacking []Read) (lines evidence.Lines) {
+	var forgetful, without []Read
+	for _, r := range lacking {
+		if s.firstWith(element, r) >= 0 {
+			forgetful = append(forgetful, r)
+		} else {
+			without = append(without, r)
+		}
+	}
 	if len(forgetful) > 0 {
-		a.Story = append(a.Story,
-			evidence.Remarks(printable.List(forgetful)+" had it earlier, but not in the final read")...)
+		lines = append(lines, evidence.Of(forgetful[0].Op,
+			"%s had it earlier, but not in the final read", printable.List(nodesOf(forgetful))))
 	}
 	if len(without) > 0 {
-		a.Story = append(a.Story, evidence.Remarks(printable.List(without)+" did not have it at the end")...)
+		lines = append(lines, evidence.Of(without[0].Op,
+			"%s did not have it at the end", printable.List(nodesOf(without))))
 	}
+	return lines
 }
 
 // firstWith returns the index of the first read in which a node returned an element, up to its

@@ -11,10 +11,10 @@ import (
 // maxColumns is how many elements a table has.
 const maxColumns = 8
 
-// whoLacks returns a table of the first lost elements, with the time at which each node first
-// returned them. The nodes that lack the most come first. The elements must be all acknowledged, or
-// all only read.
-func (s *strict) whoLacks(lost history.Ranges, last []Read) *checker.Table {
+// whoLacks returns a table of the first of some lost elements, with the time at which each node
+// first returned them. The nodes that lack the most come first. The elements must be all
+// acknowledged, or all only read. total counts the lost elements of all tables.
+func (s *strict) whoLacks(lost history.Ranges, total int, last []Read) *checker.Table {
 	t := &checker.Table{Head: []string{s.noun}}
 	given := checker.Row{Name: "acknowledged at"}
 	if len(lost.And(s.onlyRead)) > 0 {
@@ -30,8 +30,8 @@ func (s *strict) whoLacks(lost history.Ranges, last []Read) *checker.Table {
 		t.Head = append(t.Head, fmt.Sprint(element))
 		given.Cells = append(given.Cells, checker.Cell{Text: ms(a.known).String()})
 	}
-	t.Caption = fmt.Sprintf("Lost %ss, the first %d of %d: when each node first returned them in "+
-		"a read.", s.noun, len(adds), lost.Len())
+	t.Caption = fmt.Sprintf("Lost %ss, %d of %d: when each node first returned them in a read.",
+		s.noun, len(adds), total)
 	lacks := map[string]int{} // number of missing elements, by node
 	for _, end := range last {
 		row := checker.Row{Name: end.Node}

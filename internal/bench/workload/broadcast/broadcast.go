@@ -144,14 +144,15 @@ func nameNeighbors(h *history.History, anomalies []checker.Anomaly) {
 		if a.Name != sets.Lost {
 			continue
 		}
-		node := a.Ops[0].Node
-		if slices.ContainsFunc(a.Ops[1:], func(read *history.Op) bool { return read.Node == node }) {
+		node, lacking := a.Ops[0].Node, a.WithoutCited().Ops[1:]
+		if slices.ContainsFunc(lacking, func(read *history.Op) bool { return read.Node == node }) {
 			continue // the node lacks the message itself, so its links do not matter
 		}
 		a.Story = append(a.Story,
 			evidence.Remarkf("%s has these neighbors (--topology %s): %s",
 				node, name, strings.Join(links[node], ", ")))
-		anomalies[i].Story = append(a.Story, evidence.Remarks(unusedLinks(h.Nodes, links, talk, a.Ops[1:])...)...)
+		unused := unusedLinks(h.Nodes, links, talk, lacking)
+		anomalies[i].Story = append(a.Story, evidence.Remarks(unused...)...)
 	}
 }
 
@@ -187,7 +188,6 @@ func unusedLinks(
 
 // meanings defines each anomaly.
 var meanings = map[string]string{
-	sets.Lost:      "A message was acknowledged, but a node lacks it at the end.",
 	sets.Duplicate: "A read returned a message more than once.",
 	sets.Phantom:   "A node has a message that no client broadcast.",
 	sets.Forgotten: "A node returned a message and later stopped returning it.",

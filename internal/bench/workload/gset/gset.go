@@ -103,7 +103,6 @@ func (w *Workload) Check(h *history.History) checker.Result {
 
 // meanings defines each anomaly.
 var meanings = map[string]string{
-	sets.Lost:      "An element was acknowledged, but a node lacks it at the end.",
 	sets.Duplicate: "A read returned an element more than once.",
 	sets.Phantom:   "A node has an element that no client added.",
 	sets.Forgotten: "A node returned an element and later stopped returning it.",

@@ -43,6 +43,51 @@ func TestOracle(t *testing.T) {
 	})
 }
 
+func TestListedOperationsAreIllegal(t *testing.T) {
+	t.Parallel()
+	oracletest.CheckListed(t, 3000, func(draws *rand.Rand) (oracletest.Case, oracletest.PartOracle) {
+		h := drawHistory(draws)
+		return oracletest.Case{Strict: create(nil).Check(h.History).Strict, History: h}, h.allows
+	})
+}
+
+// allows reports whether some operations are legal without the others. Assignments stay, because
+// they are the arguments of polls. Sends stay, but oblige nothing.
+func (h drawn) allows(listed []*history.Op) bool {
+	part := oracle{History: &history.History{}, form: h.form}
+	for i, op := range h.Ops {
+		list, isListing := op.Operation.(*kafka.ListCommitted)
+		switch isListed := slices.Contains(listed, op); {
+		case isListed && isListing && op.Outcome == history.OK:
+			return h.allowsListing(listed, list)
+		case isListed, op.Entry().F == "assign":
+			part.Ops = append(part.Ops, op)
+		case op.Entry().F == "send":
+			part.Ops = append(part.Ops, oracletest.Unobliging(op))
+		}
+		if i < h.load {
+			part.load = len(part.Ops)
+		}
+	}
+	return part.isLegal()
+}
+
+// allowsListing is allows for a listing. The commits of the offsets that it shows stay.
+func (h drawn) allowsListing(listed []*history.Op, list *kafka.ListCommitted) bool {
+	return !slices.ContainsFunc(allKeys, func(key string) bool {
+		part := oracle{History: &history.History{}}
+		for _, op := range h.Ops {
+			poll, isPoll := op.Operation.(*kafka.Poll)
+			if slices.Contains(listed, op) {
+				part.Ops = append(part.Ops, op)
+			} else if isPoll && lastOffsets(poll.Messages)[key] == list.Offsets[key] {
+				part.Ops = append(part.Ops, oracletest.Unobliging(op))
+			}
+		}
+		return !part.explainsListings(key)
+	})
+}
+
 func TestNoPrefixOfValidHistoryIsInvalid(t *testing.T) {
 	t.Parallel()
 	seed := testseed.Get(t)

@@ -103,9 +103,9 @@ func findDuplicates(h *history.History, ops []*history.Op, ids []string) checker
 	r := checker.Reading{Verdict: checker.Valid}
 	for i, id := range ids {
 		if same := byID[id]; len(same) > 1 && same[0] == ops[i] {
-			a := checker.Anomaly{Name: Duplicate, Ops: same}
+			a := checker.Anomaly{Name: Duplicate, Ops: same, Blamed: same[:2]}
 			if len(r.Anomalies) < checker.MaxExamples { // the others are only counted
-				a.Story = evidence.Remarks(describe(h, id, same)...)
+				a.Story = describe(h, id, same)
 			}
 			r.Add(a)
 		}
@@ -142,7 +142,7 @@ func areComparable(ids []string) bool {
 const maxShown = 5
 
 // describe lists the nodes that returned an id, and any restart or partition between them.
-func describe(h *history.History, id string, ops []*history.Op) (story []string) {
+func describe(h *history.History, id string, ops []*history.Op) (story evidence.Lines) {
 	for i, op := range ops[:min(len(ops), maxShown)] {
 		line := fmt.Sprintf("%s returned %.50s at %v",
 			op.Node, id, op.Returned.Time.Round(time.Millisecond))
@@ -153,10 +153,10 @@ func describe(h *history.History, id string, ops []*history.Op) (story []string)
 		case slices.Contains(h.Apart(op.Node, op.Returned), first.Node):
 			line += ", while it was partitioned from " + first.Node
 		}
-		story = append(story, line)
+		story = append(story, evidence.Of(op, "%s", line))
 	}
 	if more := len(ops) - maxShown; more > 0 {
-		story = append(story, fmt.Sprintf("and %d more", more))
+		story = append(story, evidence.Remarkf("and %d more", more))
 	}
 	return story
 }

@@ -2,10 +2,13 @@ package uniqueids_test
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"strings"
 	"testing"
 
 	"maelraft/internal/bench/checker"
+	"maelraft/internal/bench/checker/oracletest"
+	"maelraft/internal/bench/history"
 	"maelraft/internal/bench/workload"
 	"maelraft/internal/bench/workload/benchtest"
 	"maelraft/internal/bench/workload/uniqueids"
@@ -40,6 +43,25 @@ func TestIDsAreCompared(t *testing.T) {
 			t.Errorf("%s and %s, for Maelstrom: %+v", test.a, test.b, r.Official)
 		}
 	}
+}
+
+func TestListedOperationsAreIllegal(t *testing.T) {
+	t.Parallel()
+	oracletest.CheckListed(t, 100, func(draws *rand.Rand) (oracletest.Case, oracletest.PartOracle) {
+		h := &history.History{}
+		for range 12 {
+			id := &uniqueids.Generate{ID: fmt.Append(nil, draws.IntN(8))}
+			h.Ops = append(h.Ops, &history.Op{Operation: id, Outcome: history.OK})
+		}
+		c := oracletest.Case{Strict: create(nil).Check(h).Strict}
+		return c, func(listed []*history.Op) bool {
+			ids := map[string]bool{}
+			for _, op := range listed {
+				ids[string(op.Operation.(*uniqueids.Generate).ID)] = true
+			}
+			return len(ids) == len(listed)
+		}
+	})
 }
 
 // A request that is in progress during a kill may reach the next run of its node.
