@@ -126,11 +126,11 @@ func (r *run) example(f result.Finding) checker.Anomaly {
 	if a := r.strictExample(f.Anomaly.Name); a.Name != "" {
 		return a
 	}
-	return *f.Anomaly
+	return f.Anomaly.WithoutCited()
 }
 
 // strictExample returns the strict check's first anomaly of a name, or the zero Anomaly.
 func (r *run) strictExample(name string) checker.Anomaly {
 	isNamed := func(a checker.Anomaly) bool { return a.Name == name }
-	return find(r.result.Checked.Strict.Anomalies, isNamed)
+	return find(r.result.Checked.Strict.Anomalies, isNamed).WithoutCited()
 }

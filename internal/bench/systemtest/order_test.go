@@ -73,7 +73,7 @@ func TestWorstFindingComesFirst(t *testing.T) {
 		{"broadcast", surplus, "lost-element", `dest "c999"`},
 		{"g-set", repeatingSet("value"), "lost-element", "it answers request"},
 		{"broadcast", oneBadRead, "lost-element", "read_ok has no messages"},
-		{"kafka", forgetfulLog(nil), "inconsistent-offsets", "poll_ok has null"},
+		{"kafka", forgetfulLog(nil), "unseen", "poll_ok has null"},
 		{"kafka", noSend, "no send operation succeeded", "poll_ok has null"},
 		{"broadcast", crashingSet, "status 3", "it answers request"},
 	} {
