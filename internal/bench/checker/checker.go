@@ -216,7 +216,8 @@ type Anomaly struct {
 	Arrows   []Arrow       `json:"arrows,omitempty"`
 	Captions []string      `json:"-"`
 	// Blamed has those of the Ops that the history proves wrong, or else those that contradict each
-	// other. The other Ops only set up what they contradict. If it is nil, all Ops are blamed.
+	// other. The other Ops only set up what they contradict. If it is nil, all Ops are blamed
+	// that Cite has not added.
 	Blamed []*history.Op `json:"-"`
 	// Table shows the data involved, or is nil.
 	Table *Table `json:"table,omitempty"`
@@ -246,7 +247,7 @@ func (a Anomaly) WithoutCited() Anomaly {
 // Offenders returns the operations that a display marks as wrong.
 func (a Anomaly) Offenders() []*history.Op {
 	if a.Blamed == nil {
-		return a.Ops
+		return a.WithoutCited().Ops
 	}
 	return a.Blamed
 }

@@ -54,8 +54,7 @@ func (a *analysis) shared(by []int32) map[int]bool {
 }
 
 // introduce describes T1, T2 and so on, with their accesses to the given keys, or to all keys if
-// none are given. The witnesses and the sources of the reads follow. They are not among the Ops,
-// because they may lie far from the anomaly.
+// none are given. The witnesses and the sources of the reads follow.
 func (a *analysis) introduce(
 	found *checker.Anomaly, by []int32, keys map[int]bool, witnesses []read,
 ) {
@@ -83,7 +82,10 @@ func (a *analysis) introduce(
 	for i, n := range slices.Sorted(maps.Keys(cited)) {
 		t := a.transactions[n]
 		did := t.describe(func(at int) bool { return slices.Contains(cited[n], at) })
-		found.Story = append(found.Story, t.line(len(by)+i+1, did))
+		number := len(by) + i + 1
+		found.Cite(t.Op)
+		found.Captions = append(found.Captions, fmt.Sprintf("T%d: %s", number, did))
+		found.Story = append(found.Story, t.line(number, did))
 	}
 }
 

@@ -322,5 +322,7 @@ func reportMissing(
 	}
 	a.Story = append(a.Story, evidence.Of(end.op,
 		"the final read of key %d at %s lacks it, and no node has it", p.key, end.op.Node))
+	a.Cite(end.op)
+	a.Blamed = []*history.Op{end.op}
 	r.Add(a)
 }
