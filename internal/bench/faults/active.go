@@ -18,6 +18,8 @@ type Active struct {
 	Links string
 	// Value is the share or the delay that a plan has set, or "".
 	Value string
+	// Line is the number of the fault's line in a plan, or 0.
+	Line int
 }
 
 // activeFaults returns Phase.Active for the next phase, in the order of the faults' starts. The
@@ -32,7 +34,7 @@ func (n *Nemesis) activeFaults() (all []Active) {
 		}
 		a := Active{
 			ID: e.id, Name: e.line.Fault, Nodes: members.SortedSet(n.hit(e)),
-			Links: e.describeLinks(n.Nodes),
+			Links: e.describeLinks(n.Nodes), Line: e.line.Number,
 		}
 		if e.share() > 0 || e.line.Delay > 0 {
 			a.Value = strings.TrimPrefix(e.Kind, e.Fault+" ")

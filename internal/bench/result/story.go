@@ -23,8 +23,18 @@ type Story struct {
 	Virtual bool
 	// Needs says which events such a run needs for its finding, or is "".
 	Needs string
+	// Crash is the exit of a node that has ended the run, or nil.
+	Crash *Crash
+	// LacksVerdict reports that an error has left the run without a verdict.
+	LacksVerdict bool
 	// Messages reads messages.jsonl, or is nil if there is none.
 	Messages io.Reader
+}
+
+// Crash is the unplanned exit of a node.
+type Crash struct {
+	Node string
+	At   time.Duration // since the first operation
 }
 
 // Caption is a text that the player shows from a point in time until the next caption.

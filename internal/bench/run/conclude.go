@@ -2,10 +2,12 @@ package run
 
 import (
 	"context"
+	"errors"
 	"path/filepath"
 
 	"maelraft/internal/base/printable"
 	"maelraft/internal/bench/checker"
+	"maelraft/internal/bench/cluster/process"
 	"maelraft/internal/bench/diagnosis"
 	"maelraft/internal/bench/judge"
 	"maelraft/internal/bench/result"
@@ -33,6 +35,7 @@ func (b *bench) conclude(ctx context.Context) (store.Result, error) {
 	Explain(&r, &b.evidence)
 	switch {
 	case !hasVerdict:
+		b.lacksVerdict = true
 		b.presentAborted(&r)
 		return r, b.evidence.Failure
 	case b.evidence.Failure != nil && b.evidence.End == 0 && r.Verdict == checker.Unknown:
@@ -107,7 +110,13 @@ func (b *bench) store(r *store.Result) {
 	b.presenter.store(*r)
 	story := result.Story{
 		Facts: b.evidence.Facts, Result: r.Result, Conditions: b.spec.Output.Header.Conditions,
-		Command: r.Command, Challenge: r.Challenge,
+		Command: r.Command, Challenge: r.Challenge, LacksVerdict: b.lacksVerdict,
+	}
+	if crash, ok := errors.AsType[*process.CrashError](b.evidence.Failure); ok {
+		story.Crash = &result.Crash{Node: crash.Node}
+		if !r.Begun.IsZero() {
+			story.Crash.At = crash.At.Sub(r.Begun)
+		}
 	}
 	if narrate := b.spec.Caller.Narrate; narrate != nil {
 		story = narrate(story)

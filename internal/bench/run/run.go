@@ -64,12 +64,14 @@ type bench struct {
 	// processFaults is nil unless nodes are killed or paused as in Maelstrom.
 	processFaults *faults.ProcessFaults
 
-	watched   bool                     // nodes are polled for their status
-	overheard *raftmsg.Leadership      // nil unless overhearLeader has returned a filter
-	mayLoop   bool                     // the idle nodes kept sending, and no loop is known yet
-	net       *network.Stats           // message counts for the statistics; nil means all messages
-	processor map[string]time.Duration // CPU time of each node during the load
-	missedMu  sync.Mutex               // held while the test runs and adds to Missed
+	watched   bool                // nodes are polled for their status
+	overheard *raftmsg.Leadership // nil unless overhearLeader has returned a filter
+
+	lacksVerdict bool                     // an error has left the test without one
+	mayLoop      bool                     // the idle nodes kept sending, and no loop is known yet
+	net          *network.Stats           // message counts for the statistics; nil means all messages
+	processor    map[string]time.Duration // CPU time of each node during the load
+	missedMu     sync.Mutex               // held while the test runs and adds to Missed
 }
 
 // Test runs a test and writes a report to stdout. It returns after every process that it started

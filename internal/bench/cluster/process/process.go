@@ -31,6 +31,8 @@ const drainLimit = 500 * time.Millisecond
 type CrashError struct {
 	// Node is its name.
 	Node string
+	// At is when the bench noticed the exit.
+	At time.Time
 	// Status describes the exit, for example "exit status 0" or "signal: killed".
 	Status string
 	// Last is the start of the last message written to the node, which it may not have read.
@@ -240,6 +242,7 @@ func (p *process) watch(fail func(error)) {
 	case e.Tail = <-p.stdinClosed:
 		e.Status, e.quote = statusStdinClosed, p.log.quote()
 	}
+	e.At = time.Now()
 	if waitBriefly(p.exited) { // an exit closes stdin too
 		if !waitBriefly(p.log.done) { // a child such as tee may be passing on the last lines
 			p.kill()
