@@ -207,22 +207,27 @@ func (r *Run) Advice(result store.Result) string {
 func (r *Run) facts() *figures.Facts {
 	f := &figures.Facts{
 		Nodes: r.cluster.Nodes(), Ops: r.cluster.History().Ops, Late: &clock.Lateness{},
-		End: time.Duration(len(r.cluster.Actions())+1) * virtual.Tick, Phases: []faults.Phase{{}},
+		End: actionTime(len(r.cluster.Actions())), Phases: []faults.Phase{{}},
 	}
 	for i, a := range r.cluster.Actions() {
 		if a.Do == virtual.Restart { // it takes no time, but the player must see the node go down
-			at, node := time.Duration(i+1)*virtual.Tick, []string{a.Node}
-			kill := killPhase(len(f.Phases), at-virtual.Tick/2, node)
-			f.Phases = append(f.Phases, kill, faults.Phase{At: at, Ends: true})
+			kill := killPhase(len(f.Phases), timeBefore(i), []string{a.Node})
+			f.Phases = append(f.Phases, kill, faults.Phase{At: actionTime(i), Ends: true})
 		}
 	}
 	if calm := r.schedule.Calm; calm != nil && len(calm.Running) < len(f.Nodes) {
-		at, down := time.Duration(len(r.played))*virtual.Tick+virtual.Tick/2, calm.Down(f.Nodes)
-		f.Phases = append(f.Phases, killPhase(len(f.Phases), at, down))
+		kill := killPhase(len(f.Phases), timeBefore(len(r.played)), calm.Down(f.Nodes))
+		f.Phases = append(f.Phases, kill)
 	}
 	f.Conclude()
 	return f
 }
+
+// actionTime returns the time on the page of the action with an index.
+func actionTime(i int) time.Duration { return time.Duration(i+1) * virtual.Tick }
+
+// timeBefore returns the time between an action and the previous one, at which nodes go down.
+func timeBefore(i int) time.Duration { return actionTime(i) - virtual.Tick/2 }
 
 // killPhase returns a phase whose only fault is a kill of some nodes.
 func killPhase(id int, at time.Duration, nodes []string) faults.Phase {
@@ -274,6 +279,10 @@ func (r *Run) Store(root string, judged *store.Result, origin string) error {
 			fmt.Sprintf("time     virtual; this page shows an action every %v, "+
 				"whatever the nodes' clock says", virtual.Tick),
 		},
+	}
+	if actions := r.cluster.Actions(); r.cluster.Crashed() {
+		last := len(actions) - 1
+		page.Crash = &result.Crash{Node: actions[last].Node, At: actionTime(last)}
 	}
 	if clocks := r.clocks(); clocks != "" {
 		page.Conditions = append(page.Conditions, "drift    "+clocks)

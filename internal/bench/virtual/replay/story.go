@@ -93,8 +93,18 @@ func (r *Run) UnseenSnapshot() []string {
 // show how a stall begins, and the last ones what the nodes repeat.
 const calmCaptions = 10
 
-// captions returns the story for the player. It pauses shortly after each action, when the node's
-// response is on its way.
+// captionTime returns when the player shows the action with an index. A restart shows while its
+// node is down, unless the node then crashes.
+func (r *Run) captionTime(i int) time.Duration {
+	actions := r.cluster.Actions()
+	crashes := r.cluster.Crashed() && i == len(actions)-1
+	if actions[i].Do == virtual.Restart && !crashes {
+		return timeBefore(i)
+	}
+	return actionTime(i)
+}
+
+// captions returns the story for the player.
 func (r *Run) captions() (all []result.Caption) {
 	count, calmFrom := len(r.cluster.Actions()), len(r.played)
 	sentences := r.tell(count)
@@ -103,13 +113,12 @@ func (r *Run) captions() (all []result.Caption) {
 		*resumed = printable.Count(untold, "action", "actions") + " later, " + *resumed
 	}
 	for i := range count + 1 {
-		at := time.Duration(i) * virtual.Tick
 		if i == calmFrom && r.schedule.Calm != nil {
-			all = append(all, result.Caption{At: at + virtual.Tick*3/4, Text: r.story[i]})
+			all = append(all, result.Caption{At: timeBefore(i), Text: r.story[i]})
 		}
 		isUntold := i >= calmFrom+calmCaptions && i < count-calmCaptions
 		if i < count && !isUntold {
-			all = append(all, result.Caption{At: at + virtual.Tick*5/4, Text: sentences[i]})
+			all = append(all, result.Caption{At: r.captionTime(i), Text: sentences[i]})
 		}
 	}
 	if clocks := r.clocks(); clocks != "" && len(all) > 0 {
