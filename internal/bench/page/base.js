@@ -102,23 +102,27 @@ function canvas(holder, height) {
 // A chart below this width has a layout for phones.
 const NARROW = 700;
 
-// Faults that overlap have their names in different lanes above a chart.
-const MAX_LANES = 6, LANE_HEIGHT = 17;
+// Faults that overlap have their names in different lanes above a chart. The changes of members and
+// a crash count as faults here.
+const LANE_HEIGHT = 17;
+// The share of a chart's width that the shortest label of a fault needs.
+const LABEL_SHARE = 0.028;
 
 /**
- * Distributes the faults over lanes. If all lanes are taken, a fault shares the one that is free
- * first.
+ * Distributes the faults over as many lanes as their lines and labels need.
  * @template {{from: number, to: number}} Fault
  * @param {Fault[]} faults in the order of their starts
  * @returns {Fault[][]}
  */
 function assignLanes(faults) {
   const lanes = [], ends = [];
+  const labelSpan = data.end * LABEL_SHARE;
   for (const fault of faults) {
-    let i = ends.findIndex((end) => end <= fault.from);
-    if (i < 0) i = lanes.length < MAX_LANES ? lanes.length : ends.indexOf(Math.min(...ends));
+    const labelStart = Math.min(fault.from, data.end - labelSpan);
+    let i = ends.findIndex((end) => end <= (fault.from > data.end ? fault.from : labelStart));
+    if (i < 0) i = lanes.length;
     (lanes[i] ??= []).push(fault);
-    ends[i] = Math.max(ends[i] ?? fault.to, fault.to);
+    ends[i] = Math.max(fault.to, fault.from + labelSpan);
   }
   return lanes;
 }
@@ -152,7 +156,7 @@ function timeAxis(root, x, y, from, to, width, title) {
 }
 
 // shadeFaults shades [from, to] wherever a fault was, and names the faults above.
-function shadeFaults(root, x, top, bottom, from, to, labels = (f) => [`${f.number} ${f.kind}`, `${f.number}`]) {
+function shadeFaults(root, x, top, bottom, from, to, labels = (f) => [`${f.label} ${f.kind}`, f.label]) {
   const isSeen = (f) => f.to >= from && f.from <= to;
   let shaded = -Infinity; // up to here; a second layer would hide the chart
   for (const f of list(data.faults).filter(isSeen)) {
@@ -166,13 +170,16 @@ function shadeFaults(root, x, top, bottom, from, to, labels = (f) => [`${f.numbe
   });
 }
 
-// drawLane draws a line for each fault, with as much of a label above as there
-// is room for before the next one.
+// drawLane draws a line for each fault, with a tick at each end, and as much of a label above as
+// there is room for before the next one.
 function drawLane(root, x, top, from, to, seen, labels) {
   let free = x(from); // up to here the room for labels is taken
   seen.forEach((f, i) => {
     const a = x(Math.max(f.from, from)), b = Math.max(x(Math.min(f.to, to)), a + 1);
     const edge = svg('line', { class: 'faultedge', x1: a, x2: b, y1: top, y2: top }, root);
+    for (const end of [f.from, f.to].filter((time) => from <= time && time <= to)) {
+      svg('line', { class: 'faultend', x1: x(end), x2: x(end), y1: top - 3, y2: top + 4 }, root);
+    }
     const limit = i + 1 < seen.length ? x(seen[i + 1].from) - 6 : x(to);
     for (const label of labels(f)) {
       const width = label.length * 6.1, at = Math.min(a, limit - width);
@@ -183,7 +190,7 @@ function drawLane(root, x, top, from, to, seen, labels) {
     }
     const head = svg('rect', { x: a - 1, y: top + 2 - LANE_HEIGHT, width: b - a + 2, height: LANE_HEIGHT, fill: 'transparent', style: f.link ? 'cursor:pointer' : '' }, root);
     for (const e of [edge, head]) {
-      hover(e, [`fault ${f.number}: ${f.kind}`, `${inSeconds(f.from)} to ${inSeconds(f.to)}, ${duration(f.to - f.from)}`, f.who, f.link ? 'click: its messages' : 'the page lacks its messages']);
+      hover(e, [f.number ? `fault ${f.number}: ${f.kind}` : `${f.label} ${f.kind}`, `${inSeconds(f.from)} to ${inSeconds(f.to)}, ${duration(f.to - f.from)}`, f.who, f.link ? 'click: its messages' : 'the page lacks its messages']);
       if (f.link) e.addEventListener('click', () => follow(f.link));
     }
   });

@@ -31,11 +31,11 @@ function drawCase(holder, one) {
   const words = ops.map((o) => wrap(o.text, Math.floor((left - 16) / 7)));
   const events = [...new Set(ops.flatMap((o) => [o.from, o.to]))].sort((a, b) => a - b);
   const first = events[0], last = events[events.length - 1];
-  const tops = [list(data.faults).some((f) => f.to >= first && f.from <= last) ? 40 : 14];
+  const tops = [list(data.faults).some((f) => f.to >= first && f.from <= last) ? TOP + 10 : 14];
   for (const w of words) tops.push(tops[tops.length - 1] + Math.max(LANE, 40 + LINE * w.length));
   const c = canvas(holder, tops[ops.length]);
   const x = (t) => linear(0, events.length - 1, left + 20, c.width - 30)(placeOf(t, events));
-  shadeFaults(c.root, x, 24, c.height - 8, first, last);
+  shadeFaults(c.root, x, TOP - 6, c.height - 8, first, last);
   const bars = ops.map((o, i) => ({ from: x(o.from), to: Math.max(x(o.to), x(o.from) + 4), y: tops[i] + 12 }));
   for (const t of events) svg('line', { class: 'grid', x1: x(t), x2: x(t), y1: tops[0] - 12, y2: c.height - 8 }, c.root);
   ops.forEach((o, i) => {

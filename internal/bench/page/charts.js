@@ -94,7 +94,7 @@ function drawThroughput() {
 }
 
 /** @type {(number: number) => string} Of a long run, only the first faults are listed. */
-const faultName = (number) => `${number} ${data.faults[number - 1]?.kind ?? 'fault'}`;
+const faultName = (number) => `${number} ${data.faults.find((f) => f.number === number)?.kind ?? 'fault'}`;
 
 function drawPhases() {
   const phases = list(data.phases), narrow = place('phases').clientWidth < NARROW, row = narrow ? 62 : 24;
@@ -111,7 +111,8 @@ function drawPhases() {
     const bar = y + (narrow ? 22 : 5), result = narrow ? { x: from, y: y + 51 } : { x: to + 14, y: middle };
     if (p.faults) svg('rect', { class: 'fault', x: 0, y, width: c.width, height: row }, c.root);
     const names = list(p.faults).map(faultName);
-    const label = names.length > 1 ? `faults ${p.faults.join(', ')}` : names[0] ?? 'no fault';
+    const hasChange = list(data.members?.asked).some((a) => a.from < p.to && a.to >= p.from);
+    const label = names.length > 1 ? `faults ${p.faults.join(', ')}` : names[0] ?? (hasChange ? 'changes of members' : 'no fault');
     const name = svg('text', { x: 16, y: middle, class: p.faults ? 'fault' : '' }, c.root, label.length > 22 ? `${label.slice(0, 21)}…` : label);
     svg('title', {}, name, names.join(', ') || label);
     svg('text', { x: narrow ? to : from - 12, y: middle, 'text-anchor': 'end' }, c.root, `${(p.from / 1000).toFixed(2)} – ${inSeconds(p.to, 2)}`);

@@ -16,7 +16,7 @@ import (
 
 const (
 	// maxFaults is how many faults are listed and shaded.
-	maxFaults = 300
+	maxFaults = maxEvents
 	// maxPhases is how many phases get a bar.
 	maxPhases = 60
 	// maxWho limits the description of a fault's targets, in bytes.
@@ -63,33 +63,43 @@ func describeTargets(a faults.Active) string {
 // describeFault names a fault and its targets.
 func describeFault(a faults.Active) string { return a.Name + " (" + describeTargets(a) + ")" }
 
-// faultRow is a line of the list of faults.
+// faultRow is a fault, a change of the members or a crash, in the table of faults and in the
+// charts. Times are in milliseconds.
 type faultRow struct {
-	faultSpan
-	Leader string
-	Who    string
-	Outage string // the longest that overlaps the fault
-	Lost   bool   // see faultData
-	Link   string // the address of its messages on the page, or "" if the page lacks them
-}
-
-// faultData is a fault in the charts.
-type faultData struct {
-	Number int     `json:"number"`
+	Number int     `json:"number"` // of a fault, and otherwise 0
+	Label  string  `json:"label"`  // that number, or "c1" for the first change
 	Kind   string  `json:"kind"`
 	From   float64 `json:"from"`
 	To     float64 `json:"to"`
 	Who    string  `json:"who"`
-	Lost   bool    `json:"lost"` // the fault separated a known leader from the majority
-	Link   string  `json:"link"`
+	End    string  `json:"end,omitempty"` // of a change: done, refused or unknown
+	Lost   bool    `json:"lost"`          // the fault separated a known leader from the majority
+	Link   string  `json:"link"`          // to its messages, or "" if the page lacks them
+	Line   int     `json:"-"`             // in the plan, or 0
+	Leader string  `json:"-"`             // just before it, or ""
+	Outage string  `json:"-"`             // the longest that overlaps it
 }
 
-func (f faultRow) data() faultData {
-	return faultData{f.Number, f.Name, millis(f.From), millis(f.To), f.Who, f.Lost, f.Link}
+// Seconds returns the start, the end and the length, as the table shows them.
+func (f faultRow) Seconds() []float64 {
+	return []float64{f.From / 1000, f.To / 1000, (f.To - f.From) / 1000}
 }
 
-// Lasted is how long the fault was active.
-func (f faultRow) Lasted() time.Duration { return f.To - f.From }
+func faultEvents(s result.Story) (all []event) {
+	for _, f := range faultSpans(s) {
+		start := s.Phases[f.first]
+		row := &faultRow{
+			Number: f.Number, Label: fmt.Sprint(f.Number), Kind: f.Name, Line: f.Line,
+			Who:  describeTargets(f.Active),
+			Lost: start.StartsFault() && f.From <= s.End && s.TakesLeader(start),
+		}
+		all = append(all, event{
+			At: millis(f.From), To: millis(f.To), Kind: eventFault,
+			Title: "Fault: " + describeFault(f.Active), row: row,
+		})
+	}
+	return all
+}
 
 // phaseEnd is when the i-th phase ended.
 func phaseEnd(s result.Story, i int) time.Duration {
@@ -99,47 +109,37 @@ func phaseEnd(s result.Story, i int) time.Duration {
 	return max(s.End, s.Phases[i].At)
 }
 
-// addFaults adds the table of faults and their shades. The page must have its messages.
-func (p *view) addFaults(s result.Story) {
-	all := faultSpans(s)
-	if len(all) > maxFaults {
-		p.FaultsNote = fmt.Sprintf("The first %d of %d faults are listed and shaded.",
-			maxFaults, len(all))
-		all = all[:maxFaults]
+// addFaults adds the events that have a row in the table of faults, and a line in the charts.
+func (p *view) addFaults(s result.Story, events []event) {
+	if n := len(faultSpans(s)); n > maxEvents {
+		p.FaultsNote = fmt.Sprintf("The first %d of %d faults are listed and shaded. ", maxEvents, n)
+	}
+	if m := s.Result.Figures.Membership; m != nil && m.Asked > maxEvents {
+		p.FaultsNote += fmt.Sprintf("The first %d of %d changes are listed.", maxEvents, m.Asked)
 	}
 	outages := s.FindOutages()
-	for _, f := range all {
-		start := s.Phases[f.first]
-		row := faultRow{
-			faultSpan: f, Leader: start.Leader, Who: describeTargets(f.Active),
-			Link: p.Data.linkTo(f),
+	for _, e := range events {
+		if e.row == nil {
+			continue
 		}
-		if f.first > 0 && slices.Contains(s.Phases[f.first-1].Down, row.Leader) {
-			row.Leader = "" // its last status reply precedes its kill
-		}
-		row.Lost = start.StartsFault() && f.From <= s.End && s.TakesLeader(start)
-		if o := figures.Longest(outages, figures.Span{From: f.From, To: f.To}); o.Length > 0 {
+		row := *e.row
+		row.From, row.To = e.At, e.To
+		row.Link = cmp.Or(p.Data.linkToWindow(row.Number), e.Link)
+		row.Leader = leaderBefore(events, e.At)
+		span := figures.Span{From: fromMillis(e.At), To: fromMillis(e.To)}
+		if o := figures.Longest(outages, span); o.Length > 0 {
 			row.Outage = fmt.Sprintf("%.0f ms", o.MS())
 		}
-		p.Faults = append(p.Faults, row)
-		p.Data.Faults = append(p.Data.Faults, row.data())
+		p.Data.Faults = append(p.Data.Faults, row)
+		p.HasLines = p.HasLines || row.Line > 0
 	}
 }
 
-// linkTo returns the address of a fault's start in the Lamport diagram, or else in the player, or
-// "" if neither has it.
-func (d *chartData) linkTo(f faultSpan) string {
-	label := faultLabel(f.Number)
+// linkToWindow returns the address of a fault's start in the Lamport diagram, or "".
+func (d *chartData) linkToWindow(number int) string {
+	label := faultLabel(number)
 	if slices.ContainsFunc(d.Windows, func(w windowData) bool { return w.Label == label }) {
-		return fmt.Sprintf("#fault-%d", f.Number)
-	}
-	if at := millis(f.From); at < d.Player.From || at > d.Player.To {
-		return ""
-	}
-	for _, m := range d.Player.Marks {
-		if m.fault == f.Number {
-			return fmt.Sprintf("#mark-%d", m.Number)
-		}
+		return fmt.Sprintf("#fault-%d", number)
 	}
 	return ""
 }

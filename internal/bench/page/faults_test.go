@@ -57,12 +57,10 @@ func overlapStory() result.Story {
 		phaseOf(500*ms, cut), phaseOf(600*ms, cut, wipe), phaseOf(700*ms, cut),
 		phaseOf(750*ms, cut, loss), phaseOf(800*ms, loss),
 	}
-	for i := range s.Phases {
-		s.Phases[i].Leader = "n0"
+	for _, at := range []time.Duration{200, 450, 501} {
+		s.Samples = append(s.Samples, members.Sample{At: at * ms, Node: "n0", Role: "leader", Term: 1})
 	}
-	for _, at := range []time.Duration{200, 450, 501, 900} {
-		s.Samples = append(s.Samples, members.Sample{At: at * ms, Node: "n0", Role: "leader"})
-	}
+	s.Samples = append(s.Samples, members.Sample{At: 900 * ms, Node: "n0", Role: "follower", Term: 1})
 	return s
 }
 
@@ -94,13 +92,13 @@ func TestEachFaultHasItsOwnRow(t *testing.T) {
 	t.Parallel()
 	p := mustPage(t, overlapStory())
 	var got []string
-	for _, f := range p.Faults {
+	for _, f := range p.Data.Faults {
 		got = append(got,
-			fmt.Sprintf("%d %s %v-%v %s [%s]", f.Number, f.Name, f.From, f.To, f.Who, f.Leader))
+			fmt.Sprintf("%d %s %vms-%vms %s [%s]", f.Number, f.Kind, f.From, f.To, f.Who, f.Leader))
 	}
 	want := []string{
 		"1 pause 300ms-400ms n0 [n0]", "2 power-cut 500ms-800ms n0 [n0]",
-		"3 wipe 600ms-700ms n1 []", "4 loss 750ms-1s all links, 30% []",
+		"3 wipe 600ms-700ms n1 []", "4 loss 750ms-1000ms all links, 30% []",
 	}
 	if !slices.Equal(got, want) {
 		t.Errorf("the rows are\n%s", strings.Join(got, "\n"))
@@ -118,8 +116,8 @@ func TestLinksLeadToTheirOwnFault(t *testing.T) {
 		for _, w := range p.Data.Windows {
 			times["#"+strings.ReplaceAll(w.Label, " ", "-")] = w.Focus
 		}
-		for _, m := range p.Data.Player.Marks {
-			times[fmt.Sprint("#mark-", m.Number)] = m.At
+		for i, m := range p.Data.Player.Marks {
+			times[fmt.Sprint("#mark-", i)] = m.At
 		}
 		for _, f := range p.Data.Faults {
 			if f.From < p.Data.Player.From && f.Link == "" {
@@ -135,9 +133,9 @@ func TestLinksLeadToTheirOwnFault(t *testing.T) {
 // A role ends with a kill or a pause, and only a later reply starts another.
 func TestStoppedNodeHasNoRole(t *testing.T) {
 	t.Parallel()
-	n0 := strips(overlapStory())[0]
+	n0 := mustPage(t, overlapStory()).Data.Strips[0]
 	wantRoles := []roleData{
-		{200, 300, "leader", 0}, {450, 500, "leader", 0}, {900, 1000, "leader", 0},
+		{100, 300, "leader", 1}, {450, 500, "leader", 1}, {900, 1000, "follower", 1},
 	}
 	wantStops := []stopData{{300, 400, "paused"}, {500, 800, "killed"}}
 	if !slices.Equal(n0.Roles, wantRoles) || !slices.Equal(n0.Stops, wantStops) {

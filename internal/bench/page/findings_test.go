@@ -142,7 +142,7 @@ func TestPageBlamesWhatTheCheckerBlames(t *testing.T) {
 // The order of the findings decides where the player opens, and their times do not.
 func TestPlayerOpensAtTheFirstFinding(t *testing.T) {
 	t.Parallel()
-	all, opening := marks(counterStory(), nil)
+	all, opening := listEvents(counterStory(), nil, nil)
 	if m := all[opening]; m.Title != "stale-read" || m.At != 1147 || opening == 0 {
 		t.Errorf("the player opens at mark %d: %+v", opening, m)
 	}

@@ -113,7 +113,7 @@ function drawLamport() {
   for (const id of rows) { yOf.set(id, y); y += isNode(id) ? 58 : 26; }
   const c = canvas(holder, y + BOTTOM - 10);
   const x = linear(view.from, to, LEFT, c.width - RIGHT), bottom = y - 8;
-  shadeFaults(c.root, x, TOP, bottom, view.from, to, (f) => [`${f.number} ${f.kind}: ${f.who}`, `${f.number} ${f.kind}`, `${f.number}`]);
+  shadeFaults(c.root, x, TOP, bottom, view.from, to, (f) => [`${f.label} ${f.kind}: ${f.who}`, `${f.label} ${f.kind}`, f.label]);
   markMoment(c.root, w, x, bottom, to);
   timeAxis(c.root, x, bottom, view.from, to, c.width, more ? `time, s; ${more} more clients are not shown` : 'time since the first operation, s');
   for (const id of rows) {

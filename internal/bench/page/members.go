@@ -3,59 +3,40 @@ package page
 import (
 	"fmt"
 	"slices"
-	"time"
 
 	"maelraft/internal/bench/result"
 	"maelraft/internal/bench/summary"
 )
 
-const (
-	// maxChanges is how many changes of the membership are listed and drawn.
-	maxChanges = 300
-	// maxEras is how many membership periods (members.Eras) are drawn.
-	maxEras = 2000
-)
+// maxEras is how many membership periods (members.Eras) are drawn.
+const maxEras = 2000
 
-// changeRow is a line of the list of changes; numbers start at 1.
-type changeRow struct {
-	Number     int
-	Move, What string
-	Asked      string
-	From, Took time.Duration
-	Answer     string
-	End        string // done, refused or unknown
-	Then       string
-}
-
-func changeRows(s result.Story) ([]changeRow, string) {
-	var rows []changeRow
-	number := 0
+func changeEvents(s result.Story) (all []event) {
 	for _, c := range s.Calls {
 		if !c.AsksForChange() {
 			continue
 		}
-		if number++; number > maxChanges {
-			continue
-		}
-		row := changeRow{
-			Number: number, Move: c.Move, What: summary.Clip(c.Text(), maxWho), Asked: c.Asked,
-			From: c.From, Took: c.To - c.From, Answer: c.Outcome(), End: c.End(),
-		}
+		request := summary.Clip(c.Text(), maxWho)
+		reply := fmt.Sprintf("sent to %s: %s", c.Asked, c.Outcome())
 		if c.Answer != nil {
-			row.Then = summary.Clip(c.Answer.Text(), maxWho)
+			reply += "; members afterwards: " + summary.Clip(c.Answer.Text(), maxWho)
 		}
-		rows = append(rows, row)
+		row := &faultRow{
+			Label: fmt.Sprint("c", len(all)+1), Kind: c.Move, Who: request + ", " + reply,
+			End: c.End(),
+		}
+		all = append(all, event{
+			At: millis(c.From), To: millis(c.To), Kind: eventChange,
+			Title: "Change of members: " + request, Text: reply, row: row,
+		})
 	}
-	if number > maxChanges {
-		return rows, fmt.Sprintf("The first %d of %d changes are listed and drawn.", maxChanges, number)
-	}
-	return rows, ""
+	return all
 }
 
 // memberData is the membership over time, and the requested changes.
 type memberData struct {
 	Eras  []eraData  `json:"eras"`
-	Asked []callData `json:"asked"`
+	Asked []faultRow `json:"asked"`
 }
 
 // eraData has the possible roles of each node in one period, and the possible numbers of voters.
@@ -66,15 +47,7 @@ type eraData struct {
 	Voters []int      `json:"voters"`
 }
 
-// callData is a requested membership change.
-type callData struct {
-	From  float64  `json:"from"`
-	To    float64  `json:"to"`
-	End   string   `json:"end"` // done, refused or unknown
-	Words []string `json:"words"`
-}
-
-func memberChart(s result.Story, rows []changeRow) *memberData {
+func memberChart(s result.Story, rows []faultRow) *memberData {
 	d := &memberData{}
 	for i, e := range s.Eras[:min(len(s.Eras), maxEras)] {
 		to := s.End
@@ -97,10 +70,9 @@ func memberChart(s result.Story, rows []changeRow) *memberData {
 		}
 	}
 	for _, r := range rows {
-		d.Asked = append(d.Asked, callData{
-			millis(r.From), millis(r.From + r.Took), r.End,
-			[]string{fmt.Sprintf("%d %s: %s", r.Number, r.Move, r.What), fmt.Sprintf("sent to %s: %s", r.Asked, r.Answer), r.Then},
-		})
+		if r.End != "" {
+			d.Asked = append(d.Asked, r)
+		}
 	}
 	return d
 }

@@ -14,7 +14,7 @@ function drawMembers() {
   let y = c.top + 6;
   name(y, 'changes');
   for (const a of list(data.members.asked)) {
-    hover(rect(a.from, Math.max(a.to, a.from + data.end / 400), y + 2, 12, CHANGE_COLOURS[a.end]), [...a.words.filter(Boolean), `${inSeconds(a.from)}, took ${duration(a.to - a.from)}`]);
+    hover(rect(a.from, Math.max(a.to, a.from + data.end / 400), y + 2, 12, CHANGE_COLOURS[a.end]), [`${a.label} ${a.kind}`, a.who, `${inSeconds(a.from)}, took ${duration(a.to - a.from)}`]);
   }
   data.nodes.forEach((node, i) => {
     y += row;

@@ -7,12 +7,9 @@ import (
 	"maelraft/internal/bench/cluster/members"
 	"maelraft/internal/bench/figures"
 	"maelraft/internal/bench/result"
-	"maelraft/internal/bench/summary"
 )
 
 const (
-	// sampleLasts is how long a status reply is assumed to hold if no other follows.
-	sampleLasts = 3 * members.WatchPeriod
 	// maxRoles limits the role intervals in a node's timeline.
 	maxRoles = 1000
 	// maxStretches limits the intervals that are searched for isolated nodes.
@@ -40,26 +37,23 @@ type roleData struct {
 	Term int64   `json:"term"`
 }
 
-// stopData is an interval in which a node did not run. State is "killed" or "paused".
+// stopData is an interval in which a node did not run. State is "killed", "paused" or
+// "crashed".
 type stopData struct {
 	From  float64 `json:"from"`
 	To    float64 `json:"to"`
 	State string  `json:"state"`
 }
 
-func strips(s result.Story) []stripData {
+func strips(s result.Story, roles map[string][]roleData) []stripData {
 	bin := binFor(s.End)
 	n := bins(s.End, bin)
 	out := make([]stripData, len(s.Nodes))
-	samples := map[string][]members.Sample{}
-	for _, x := range s.Samples {
-		samples[x.Node] = append(samples[x.Node], x)
-	}
 	alone := apart(s)
 	for i, id := range s.Nodes {
-		stopped := stops(s, id)
+		stopped := stops(s, id, s.End)
 		out[i] = stripData{
-			Node: id, Roles: roles(samples[id], stopped, s.End), Apart: alone[id],
+			Node: id, Roles: rolesInLoad(roles[id], s.End), Apart: alone[id],
 			Stops: stopped[:min(len(stopped), maxFaults)],
 			Asked: make([]int, n), Served: make([]int, n),
 		}
@@ -78,13 +72,30 @@ func strips(s result.Story) []stripData {
 	return out
 }
 
-// stops returns the intervals of the load in which a node was killed or paused.
-func stops(s result.Story, id string) (all []stopData) {
+// rolesInLoad returns the part of a node's roles that its strip has room for.
+func rolesInLoad(roles []roleData, end time.Duration) (all []roleData) {
+	for _, r := range roles {
+		r.From, r.To = max(r.From, 0), min(r.To, millis(end))
+		if r.From < r.To && len(all) < maxRoles {
+			all = append(all, r)
+		}
+	}
+	return all
+}
+
+// stops returns the intervals until end in which a node did not run.
+func stops(s result.Story, id string, end time.Duration) (all []stopData) {
+	if c := s.Crash; c != nil && c.Node == id && c.At < end {
+		return append(stops(s, id, c.At), stopData{millis(c.At), millis(end), "crashed"})
+	}
 	for i, p := range s.Phases {
-		if isRunning(p, id) || p.At >= s.End {
+		if isRunning(p, id) || p.At >= end {
 			continue
 		}
-		next := stopData{millis(p.At), millis(min(phaseEnd(s, i), s.End)), "paused"}
+		next := stopData{millis(p.At), millis(end), "paused"}
+		if i+1 < len(s.Phases) {
+			next.To = min(next.To, millis(s.Phases[i+1].At))
+		}
 		if slices.Contains(p.Down, id) {
 			next.State = "killed"
 		}
@@ -96,40 +107,6 @@ func stops(s result.Story, id string) (all []stopData) {
 		all = append(all, next)
 	}
 	return all
-}
-
-// roles merges a node's status replies into intervals. It leaves a gap where replies are more than
-// sampleLasts apart, and from each stop to the first reply after it.
-func roles(samples []members.Sample, stopped []stopData, end time.Duration) []roleData {
-	var out []roleData
-	for i, x := range samples {
-		until := min(x.At+sampleLasts, end)
-		next := roleData{millis(x.At), millis(until), summary.Clip(x.Role, 40), x.Term}
-		if i+1 < len(samples) {
-			next.To = min(next.To, millis(samples[i+1].At))
-		}
-		for len(stopped) > 0 && stopped[0].To <= next.From {
-			stopped = stopped[1:]
-		}
-		if len(stopped) > 0 {
-			next.To = min(next.To, stopped[0].From)
-		}
-		last := len(out) - 1
-		switch {
-		case next.To <= next.From: // the bench has read the reply during a stop, or after the end
-		case last >= 0 && out[last].isContinuedBy(next):
-			out[last].To = next.To
-		case len(out) == maxRoles:
-			return out
-		default:
-			out = append(out, next)
-		}
-	}
-	return out
-}
-
-func (r roleData) isContinuedBy(next roleData) bool {
-	return r.Role == next.Role && r.Term == next.Term && r.To == next.From
 }
 
 // apart returns, for each node, the intervals in which no majority could have served it.

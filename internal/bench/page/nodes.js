@@ -2,7 +2,7 @@
 
 const ROLE_COLOURS = { leader: 'var(--leader)', follower: 'var(--follower)', candidate: 'var(--candidate)' };
 const roleColour = (role) => Object.hasOwn(ROLE_COLOURS, role) ? ROLE_COLOURS[role] : 'var(--otherrole)';
-const STOP_COLOURS = { killed: 'var(--ink)', paused: 'var(--soft)' };
+const STOP_COLOURS = { killed: 'var(--ink)', paused: 'var(--soft)', crashed: 'var(--invalid)' };
 
 function drawNodes() {
   const row = 44, all = list(data.strips);

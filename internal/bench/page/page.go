@@ -9,6 +9,7 @@ import (
 	"html/template"
 	"io"
 	"maps"
+	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -52,17 +53,18 @@ type view struct {
 	PlayerNote    string
 	Lesson        string
 	Virtual       bool
-	Captions      []mark
+	Captions      []event
 	Challenge     string
-	Steps         []mark
+	Steps         []event
 	Result        result.Result
+	Verdict       string // in the words of the terminal
 	Headline      summary.Headline
 	When          string
 	Command       string
 	Conditions    []string
 	Tiles         []tile
 	Latency       []summary.LatencyRow
-	Faults        []faultRow
+	HasLines      bool // a fault has a line in a plan
 	FaultsNote    string
 	Findings      []shownFinding
 	Leading       *shownFinding // the finding beside the verdict, or nil
@@ -74,9 +76,7 @@ type view struct {
 	MessagesNote  string
 	PointsNote    string
 	PhasesNote    string
-	Watched       bool
-	Changes       []changeRow
-	ChangesNote   string
+	HasRoles      bool
 	Data          chartData
 }
 
@@ -86,7 +86,7 @@ type chartData struct {
 	End       float64              `json:"end"`
 	Functions []string             `json:"functions"`
 	Nodes     []string             `json:"nodes"`
-	Faults    []faultData          `json:"faults"`
+	Faults    []faultRow           `json:"faults"`
 	Points    pointData            `json:"points"`
 	Rate      rateData             `json:"rate"`
 	Phases    []phaseData          `json:"phases"`
@@ -174,9 +174,13 @@ func newView(s result.Story) (view, error) {
 	r := s.Result
 	p := view{
 		Result: r, When: filepath.Base(r.Store),
-		Command: summary.Clip(s.Command, summary.MaxShownText), Watched: len(s.Samples) > 0,
+		Command:    summary.Clip(s.Command, summary.MaxShownText),
 		Conditions: s.Conditions, Tiles: tiles(r), Latency: summary.LatencyRows(r.Figures),
 		Challenge: s.Challenge, Headline: headlineOf(s),
+	}
+	p.Verdict = string(r.Verdict)
+	if s.LacksVerdict {
+		p.Verdict = "no verdict"
 	}
 	p.addFindings(r)
 	p.Data.Course = newCourse(r.Checked.Chart)
@@ -195,15 +199,13 @@ func newView(s result.Story) (view, error) {
 	d.Rate = throughput(s.Ops, s.End)
 	d.Phases, p.PhasesNote = phaseBars(s)
 	d.Curves = latencyCurves(s.Ops)
-	d.Strips = strips(s)
-	if r.Figures.Membership != nil {
-		p.Changes, p.ChangesNote = changeRows(s)
-		d.Members = memberChart(s, p.Changes)
-	}
 	if err := p.addMessages(s); err != nil {
 		return p, err
 	}
-	p.addFaults(s)
+	p.addEvents(s)
+	if r.Figures.Membership != nil {
+		d.Members = memberChart(s, d.Faults)
+	}
 	return p, nil
 }
 
@@ -215,15 +217,7 @@ func (p *view) addMessages(s result.Story) (err error) {
 	}
 	p.Lesson, p.Virtual = s.Lesson, s.Virtual
 	p.Data.Player, p.PlayerNote = player.finish(s, p.Data.Windows)
-	for _, m := range p.Data.Player.Marks {
-		if m.rank > 0 {
-			p.Findings[m.rank-1].Mark = m.Number
-		} else if m.Kind == markStep {
-			p.Steps = append(p.Steps, m)
-		} else if m.Kind == markCaption {
-			p.Captions = append(p.Captions, m)
-		}
-	}
+	p.Data.Strips, p.HasRoles = strips(s, player.roles), len(player.roles) > 0
 	p.Data.Stderr = newStderr(s, stderrFoci(p.Data.Player))
 	if a := picture(s.Result); a != nil {
 		p.PictureLarge = len(a.Page) > min(maxPicture, maxPlayerBytes-player.size)
@@ -331,6 +325,11 @@ func typeRows(f figures.Figures) []typeData {
 
 // millis is a time in milliseconds, to the microsecond.
 func millis(d time.Duration) float64 { return float64(d.Microseconds()) / 1000 }
+
+// fromMillis is the inverse of millis.
+func fromMillis(ms float64) time.Duration {
+	return time.Duration(math.Round(ms*1000)) * time.Microsecond
+}
 
 // rounded keeps three decimals.
 func rounded(x float64) float64 { return float64(int64(x*1000+0.5)) / 1000 }

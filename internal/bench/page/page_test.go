@@ -331,7 +331,7 @@ func TestRoles(t *testing.T) {
 	got := roles([]members.Sample{
 		at(100, "follower", 1), at(600, "follower", 1), at(1100, "leader", 2), // then silence
 		at(9000, "leader", 2), at(9500, "leader", 3),
-	}, nil, 10*time.Second)
+	}, nil, sampleLasts, 10*time.Second)
 	want := []roleData{{100, 1100, "follower", 1}, {1100, 2600, "leader", 2}, {9000, 9500, "leader", 2}, {9500, 10000, "leader", 3}}
 	if fmt.Sprint(got) != fmt.Sprint(want) {
 		t.Errorf("%v", got)

@@ -41,7 +41,7 @@ type playerData struct {
 	Phases    []playerPhase            `json:"phases"`
 	Scenarios []playerScenario         `json:"scenarios"`
 	Cuts      []playerCut              `json:"cuts"`
-	Marks     []mark                   `json:"marks"`
+	Marks     []event                  `json:"marks"`
 	// Opening is the index of the mark at which the player opens, or -1.
 	Opening int  `json:"opening"`
 	Lesson  bool `json:"lesson"`
@@ -96,6 +96,7 @@ type playerBuilder struct {
 	scenarios []result.Scenario
 	// lastDrops has the time at which each scenario last dropped a message, by name.
 	lastDrops map[string]time.Duration
+	roles     map[string][]roleData // by node; finish sets it
 }
 
 func newPlayerBuilder(s result.Story) *playerBuilder {
@@ -103,10 +104,10 @@ func newPlayerBuilder(s result.Story) *playerBuilder {
 	b.lastDrops = map[string]time.Duration{}
 	b.data = playerData{Lesson: s.IsNarrated(), Bodies: map[int]json.RawMessage{}}
 	b.data.HasKeys = s.Result.Workload == "lin-kv"
-	b.data.Marks, b.data.Opening = marks(s, nil)
+	b.data.Marks, b.data.Opening = listEvents(s, nil, nil)
 	var opening time.Duration
 	if b.data.Opening >= 0 {
-		opening = time.Duration(b.data.Marks[b.data.Opening].At * float64(time.Millisecond))
+		opening = fromMillis(b.data.Marks[b.data.Opening].At)
 	}
 	for _, m := range b.data.Marks {
 		for _, id := range m.Messages {
@@ -155,7 +156,6 @@ func (b *playerBuilder) addBody(id int, body string) {
 func (b *playerBuilder) finish(s result.Story, windows []windowData) (playerData, string) {
 	b.flush()
 	d, r := &b.data, b.recording
-	d.Marks, d.Opening = marks(s, b.lastDrops)
 	d.Strings, d.Chunks = r.strings, r.encodedChunks()
 	d.Commands = r.effects.byEntry
 	b.size += r.size*4/3 + r.effects.size // the chunks are in base64
@@ -172,22 +172,36 @@ func (b *playerBuilder) finish(s result.Story, windows []windowData) (playerData
 			b.addBody(l.ID, l.Body)
 		}
 	}
-	from, to := r.span()
-	if r.skipped == 0 {
-		to = max(to, s.End)
-	}
+	from, to := b.span(s)
 	d.From, d.To, d.Phases = millis(from), millis(to), playerPhases(s, from, to)
-	for _, m := range d.Marks {
-		if r.skipped == 0 && len(m.Operations) > 0 { // a final operation ends after its messages
-			d.To = max(d.To, m.Operations[len(m.Operations)-1].End)
-		}
-	}
+	b.roles = rolesOf(s, r.sightings.complete(s), max(to, s.End))
+	d.Marks, d.Opening = listEvents(s, b.lastDrops, leaderEvents(s, b.roles, d.From, d.To))
 	d.Scenarios, d.Cuts = []playerScenario{}, playerCuts(s, from, to)
 	for _, scenario := range s.Result.Scenarios {
 		d.Scenarios = append(d.Scenarios,
 			playerScenario{scenario.Name, millis(scenario.From), millis(scenario.To)})
 	}
 	return *d, playerNote(s, r)
+}
+
+// span returns the period that the player shows. At an end that omits no messages, it includes all
+// events.
+func (b *playerBuilder) span(s result.Story) (from, to time.Duration) {
+	from, to = b.recording.span()
+	first, last := from, max(to, s.End)
+	for _, e := range b.data.Marks {
+		first, last = min(first, fromMillis(e.At)), max(last, fromMillis(e.At))
+		for _, o := range e.Operations { // a final operation ends after its messages
+			last = max(last, fromMillis(o.End))
+		}
+	}
+	if b.recording.dropped == 0 {
+		from = first
+	}
+	if b.recording.skipped == 0 {
+		to = last
+	}
+	return from, to
 }
 
 func playerNote(s result.Story, r *recording) string {

@@ -49,6 +49,8 @@ const (
 // exceed the limit, a recording keeps the consecutive chunks that end just after the opening time,
 // or else the first ones.
 type recording struct {
+	sightings sightings
+
 	nodes   []string
 	opening time.Duration
 	limit   int // of size
@@ -156,6 +158,7 @@ func (r *recording) add(l network.JournalRecord, m *raftmsg.Message) {
 		r.skipped++
 		return
 	}
+	r.sightings.add(l, m)
 	if m.Kind != 0 {
 		l.Type = m.Type // inside any wrapper
 	}

@@ -5,6 +5,7 @@ import (
 
 	"maelraft/internal/bench/history"
 	"maelraft/internal/bench/result"
+	"maelraft/internal/bench/result/subject"
 	"maelraft/internal/bench/summary"
 )
 
@@ -22,12 +23,12 @@ type markOperation struct {
 	Blame string `json:"blame"`
 }
 
-// findingMarks marks each finding that has a time, and the further violations of Raft's rules.
-func findingMarks(s result.Story) (all []mark) {
+// findingEvents marks each finding that has a time, and the further violations of Raft's rules.
+func findingEvents(s result.Story) (all []event) {
 	shown := shownFindings(s.Result)
 	for _, broken := range s.Result.Raft.CausesFirst() {
-		m := mark{
-			At: millis(broken.At), Kind: markAnomaly, Title: broken.Title(), Text: broken.Text,
+		m := event{
+			At: millis(broken.At), Kind: eventAnomaly, Title: broken.Title(), Text: broken.Text,
 			Nodes: broken.Nodes, Messages: broken.Messages,
 		}
 		m.rank = 1 + slices.IndexFunc(shown, func(f shownFinding) bool {
@@ -36,10 +37,12 @@ func findingMarks(s result.Story) (all []mark) {
 		all = append(all, m)
 	}
 	for i, f := range shown {
-		m := mark{At: millis(s.End), Kind: markAnomaly, Title: f.Name, Text: f.Text, rank: i + 1}
+		m := event{At: millis(s.End), Kind: eventAnomaly, Title: f.Name, Text: f.Text, rank: i + 1}
 		switch {
 		case f.Raft != nil:
 			continue
+		case s.Crash != nil && f.Subject.Kind == subject.Failure:
+			m.addCrash(s)
 		case f.Violation != nil:
 			m.At, m.Nodes = millis(f.Violation.At), []string{f.Violation.Node}
 		case len(f.Wrong) > 0:
@@ -60,9 +63,17 @@ func findingMarks(s result.Story) (all []mark) {
 	return all
 }
 
+// addCrash turns the event of a finding into the crash that the finding reports.
+func (m *event) addCrash(s result.Story) {
+	node := s.Crash.Node
+	m.Kind, m.Title, m.Nodes = eventCrash, "Crash of "+node, []string{node}
+	m.At, m.To = millis(s.Crash.At), millis(max(s.Crash.At, s.End))
+	m.row = &faultRow{Label: "!", Kind: "crash", Who: node}
+}
+
 // addOperations adds the last operations of a finding, and moves the mark to the time at which its
 // last offending operation completes.
-func (m *mark) addOperations(f shownFinding) {
+func (m *event) addOperations(f shownFinding) {
 	last := f.blamed[len(f.blamed)-1]
 	m.At = millis(last.Returned.Time)
 	ops := history.ByReturn(f.Wrong)

@@ -94,7 +94,7 @@ func crowdedReplay() result.Story {
 func TestALongCaptionStaysWhole(t *testing.T) {
 	t.Parallel()
 	s := crowdedReplay()
-	if all, opening := marks(s, nil); all[opening].Text != s.Captions[0].Text {
+	if all, opening := listEvents(s, nil, nil); all[opening].Text != s.Captions[0].Text {
 		t.Errorf("the caption is %q", all[opening].Text)
 	}
 }

@@ -203,12 +203,14 @@ func longJournal(n int) *journal {
 	return j
 }
 
-// longStory has more messages than the player holds, and a finding near the end.
+// longStory has more messages than the player holds, a finding near the end, and an earlier one in
+// the part that the player lacks.
 func longStory() result.Story {
 	s := validStory(5, longJournal(160_000))
 	s.Result.Raft = &result.Raft{
 		Findings: []result.RaftFinding{{At: 78 * time.Second, Messages: []int{156_000}}},
 	}
+	s.Result.Violations = []*protocol.Violation{{Node: "n0", Why: "too early", At: ms, Mild: true}}
 	return s
 }
 
@@ -223,7 +225,7 @@ func TestPlayerPages(t *testing.T) {
 		"failed-stage": failedStageStory(),
 		"crowded-6":    crowdedStory(6), "crowded-25": crowdedStory(25),
 		"crowded-replay": crowdedReplay(), "snapshots": snapshotStory(),
-		"overlap": overlapStory(), "many-faults": manyFaultsStory(45),
+		"overlap": overlapStory(), "many-faults": manyFaultsStory(45), "events": eventsStory(),
 	}
 	if *playerPages != "" {
 		stories["long"] = longStory()
@@ -263,7 +265,7 @@ func TestPlayerOpensAtTheFirstAnomaly(t *testing.T) {
 		"nowhere":        validStory(3, &journal{}),
 	} {
 		got := "nowhere"
-		if all, i := marks(s, nil); i >= 0 {
+		if all, i := listEvents(s, nil, nil); i >= 0 {
 			got = fmt.Sprintf("%s at %v", all[i].Kind, all[i].At)
 		}
 		if got != want {

@@ -46,11 +46,12 @@ function spotsOfValues(ring, node, size) {
  * @param {Playback} playback
  * @returns {Label[]}
  */
-export function addValues(root, ring, { run, histories, time, phase }) {
+export function addValues(root, ring, playback) {
+  const { run, histories, time } = playback;
   const most = ring.roomy ? MAX_VALUES : 1;
   return [...ring.places].flatMap(([id, place]) => {
     const node = histories.get(id);
-    if (!node || phase.down?.includes(id)) return [];
+    if (!node || !playback.storesValues(id)) return [];
     const { values, complete } = storeAt(run, node, time);
     const shown = [...values].slice(-most).sort()
       .map(([key, value]) => `${shorten(key, 5)}: ${shorten(value, 5)}`);

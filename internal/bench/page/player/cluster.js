@@ -65,19 +65,19 @@ function drawNode(root, ring, playback, id) {
   const { center, radius, small } = ring;
   const { x, y } = ring.places.get(id) ?? center;
   const state = run.isRaft ? histories.get(id)?.stateAt(time) : undefined;
-  const fault = phase.down?.includes(id) ? 'killed' : phase.paused?.includes(id) ? 'paused' : '';
-  const role = state?.role ?? '';
+  const fault = playback.stopOf(id);
+  const role = playback.roleOf(id);
   const group = addSVG(root, 'g', {
-    class: `node ${fault}`, 'data-node': id, 'data-role': fault ? '' : role,
+    class: `node ${fault}`, 'data-node': id, 'data-role': role,
     transform: `translate(${x} ${y})`,
   });
   if (mark?.kind === 'anomaly' && mark.nodes?.includes(id)) {
     addSVG(group, 'circle', { r: radius + (small ? 9 : 5), class: 'involved' });
   }
   addSVG(group, 'circle', { r: radius, class: 'body' });
-  if (small && !fault) drawTimer(group, radius, playback, id);
+  if (small && !fault && role !== 'removed') drawTimer(group, radius, playback, id);
   const lines = [id];
-  if (fault) lines.push(phase.wiped?.includes(id) ? 'wiped' : fault);
+  if (fault) lines.push(fault === 'killed' && phase.wiped?.includes(id) ? 'wiped' : fault);
   else if (small && role) lines.push(shorten(role, 13));
   if (small && state?.term !== undefined) lines.push(`term ${state.term}`);
   const size = radius * (small ? 0.31 : 0.54);

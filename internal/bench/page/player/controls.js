@@ -108,7 +108,7 @@ function followAddress(playback) {
   const time = /^#t=(-?\d+(\.\d+)?)$/.exec(location.hash);
   const mark = playback.run.marks[Number(/^#mark-(\d+)$/.exec(location.hash)?.[1])];
   if (time) playback.seek(Number(time[1]) * 1000);
-  else if (mark) playback.showMark(mark);
+  else if (mark && playback.covers(mark.at)) playback.showMark(mark);
   else if (location.hash !== '#player') return;
   focusPlayer();
   part('frame').scrollIntoView();

@@ -114,16 +114,32 @@ export function describeFate({ id, sent, end, fate, fields: { loss } }) {
 }
 
 /**
- * Names the leaders, the running scenario and the active faults.
+ * Names a crash that has happened, a change of members in progress, and the number of voters.
  * @param {Playback} playback
  */
-export function describeSituation({ run, leaders, time, phase }) {
+function describeMembers({ run, time, crash, era }) {
+  const change = run.marks.find(({ kind, at, to = at }) => (
+    kind === 'change' && at <= time && time <= to));
+  return [
+    crash && crash.at <= time ? crash.title : '',
+    change?.title ?? '',
+    era ? `${era.voters.join(' or ')} of ${run.nodes.length} nodes vote` : '',
+  ];
+}
+
+/**
+ * Names the leaders, the running scenario, the active faults and the members.
+ * @param {Playback} playback
+ */
+export function describeSituation(playback) {
+  const { run, leaders, time, phase } = playback;
   const scenario = run.scenarios.find(({ from, to }) => from <= time && time < to);
   const faults = [
     scenario && !run.lesson ? `Scenario ${scenario.name} controls the network` : '',
     phase.text ?? '',
+    ...describeMembers(playback),
   ].filter(Boolean);
-  if (!scenario && !phase.text) faults.push('No fault');
+  if (!scenario && !faults.length) faults.push('No fault');
   if (!run.isRaft) return faults.join(' · ');
   const leading = leaders.map(({ id, term }) => `${id} leads term ${term}`);
   return [leading.join(', ') || 'No leader', ...faults].join(' · ');

@@ -30,8 +30,11 @@ function nodeSigns({ run }) {
   return [
     drawnSign(CIRCLE, 'leader', 'leader', run.isRaft && !small),
     drawnSign(CIRCLE, 'candidate', 'candidate', run.isRaft && !small),
+    drawnSign(CIRCLE, 'removed', 'removed', run.eras.length > 0 && !small),
+    drawnSign(CIRCLE, 'witness', 'witness or learner', run.eras.length > 0 && !small),
     drawnSign(BAR, 'service', 'service', run.services.length > 0),
-    drawnSign(CIRCLE, 'involved', 'in the finding', run.marks.some(({ nodes }) => nodes)),
+    drawnSign(CIRCLE, 'involved', 'in the finding',
+      run.marks.some(({ kind, nodes }) => kind === 'anomaly' && nodes)),
     drawnSign('M0 -8A8 8 0 1 1 -8 0', 'timer expires', 'election timer, bold if it will run out',
       run.isRaft && small),
     writtenSign('{key: value}', 'values', 'stored', run.hasValues && small),
@@ -87,7 +90,10 @@ function logSigns({ run: { isRaft, messages }, terms: [first = 1], histories }) 
 
 /** @param {Playback} playback */
 function timelineSigns({ run, marks }) {
-  const meanings = { anomaly: 'finding', step: 'step', caption: 'caption', fault: 'fault' };
+  const meanings = {
+    anomaly: 'finding', crash: 'crash', step: 'step', caption: 'caption', fault: 'fault',
+    change: 'change of members',
+  };
   const isShaded = run.scenarios.length > 0 || run.phases.some(({ text }) => text);
   return [
     ...Object.entries(meanings).map(([kind, meaning]) => writtenSign(

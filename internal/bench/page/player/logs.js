@@ -3,7 +3,6 @@
 
 import { entryLabel } from './describe.js';
 import { addHTML, part } from './dom.js';
-import { isRunning } from './recording.js';
 
 /** @import {Playback} from './playback.js' */
 /** @import {Entry} from './raft.js' */
@@ -102,7 +101,7 @@ export function drawLogs(playback) {
   const columns = Math.max(Math.floor((width - OTHER_WIDTH) / COLUMN_WIDTH), 4);
   const indexes = chooseIndexes(playback, columns);
   const conflicts = indexes.map((index) => index !== undefined && differsAt(playback, index));
-  const leader = playback.leaders.sort((a, b) => (a.term ?? 0) - (b.term ?? 0)).at(-1);
+  const leader = playback.leaders.sort((a, b) => a.term - b.term).at(-1);
   const table = document.createElement('table');
   table.dataset.leader = leader?.id ?? '';
   const head = addHTML(table, 'tr');
@@ -118,11 +117,9 @@ export function drawLogs(playback) {
     addHTML(head, 'th', { class: name, title }, name);
   }
   for (const node of histories.values()) {
-    const { role, term, vote, last, commit, snapshot } = node.stateAt(time);
-    const killed = playback.phase.down?.includes(node.id);
+    const { term, vote, last, commit, snapshot } = node.stateAt(time);
     const row = addHTML(table, 'tr', {
-      'data-node': node.id, 'data-role': isRunning(playback.phase, node.id) ? role : '',
-      class: killed ? 'killed' : '',
+      'data-node': node.id, 'data-role': playback.roleOf(node.id), class: playback.stopOf(node.id),
     });
     addHTML(row, 'th', { scope: 'row' }, node.id);
     for (const [name, value] of Object.entries({ term: term ?? '?', vote: vote || '–', commit })) {

@@ -38,7 +38,8 @@ function addMessageButton(parent, message, body = '') {
  * @param {Playback} playback
  * @param {Mark} mark
  */
-function fillMark(panel, { run, marks }, mark) {
+function fillMark(panel, playback, mark) {
+  const { run, marks } = playback;
   const heading = addHTML(panel, 'p', { class: 'heading' });
   const isCaption = mark.kind === 'caption';
   const title = isCaption ? `${marks.indexOf(mark) + 1} of ${marks.length}` : mark.title;
@@ -57,7 +58,7 @@ function fillMark(panel, { run, marks }, mark) {
   for (const operation of operations ?? []) {
     const { end, node, blame } = operation;
     const attributes = { type: 'button', 'data-time': end, class: blame };
-    addHTML(evidence, 'button', attributes,
+    addHTML(evidence, 'button', playback.covers(end) ? attributes : { class: blame, disabled: '' },
       `${blame && `${OUTCOME_SIGNS[blame]} ${blame}: `}${node} ${describeEnded(run, operation)}`);
   }
 }

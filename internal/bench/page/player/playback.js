@@ -3,7 +3,7 @@
 import { messagesOf, operationAt } from './focus.js';
 import { FollowerProgress } from './progress.js';
 import { inferHistories, termsOfEntries } from './raft.js';
-import { countUntil, during, isRunning, latest, operationKey } from './recording.js';
+import { countUntil, during, latest, operationKey } from './recording.js';
 import { ElectionTimers } from './timers.js';
 
 /** @import {Mark, Message, Operation, Recording} from './recording.js' */
@@ -39,7 +39,9 @@ export class Playback {
     this.timers = new ElectionTimers(run, this.histories);
     this.progress = new FollowerProgress(run);
     /** The marks that the viewer steps through: in a lesson, only the captions. */
-    this.marks = run.marks.filter((mark) => !run.lesson || mark.kind === 'caption');
+    this.marks = run.marks.filter(({ at, kind }) => (
+      this.covers(at) && (run.lesson ? kind === 'caption' : kind !== 'leader')));
+    this.crash = run.marks.find(({ kind }) => kind === 'crash');
     this.time = run.from;
     this.playing = false;
     this.slowdown = DEFAULT_SLOWDOWN;
@@ -54,7 +56,7 @@ export class Playback {
     this.eventIndex = undefined;
     const opening = run.marks[run.opening];
     if (opening?.kind === 'fault') this.openBefore(opening);
-    else if (opening) this.showMark(opening);
+    else if (opening && this.covers(opening.at)) this.showMark(opening);
     else this.seek(run.messages.find((m) => m.fields.rpc === 'RequestVote')?.sent ?? 0);
   }
 
@@ -64,21 +66,64 @@ export class Playback {
    * @param {Mark} fault
    */
   openBefore({ at }) {
-    const elections = [...this.histories.values()].flatMap(({ states }) => states.filter(
-      (state, i) => state.at > at && state.role === 'leader' && states[i - 1].role !== 'leader'));
-    const end = elections.sort((a, b) => a.at - b.at)[0]?.at
+    const end = this.run.leaderships.find(({ from }) => from > at)?.from
       ?? this.run.phases.find((phase) => phase.at > at)?.at ?? this.run.to;
     this.slowdown = slowdownFor(end - at, FAILOVER_INTERVAL, DEFAULT_SLOWDOWN);
     this.seek(at - LEAD_IN / this.slowdown);
   }
 
+  /**
+   * Reports whether the player can show a time. It has only a part of a long run.
+   * @param {number} time
+   */
+  covers(time) {
+    return this.run.from <= time && time <= this.run.to;
+  }
+
   /** The running nodes that act as leaders. */
   get leaders() {
-    return [...this.histories.values()].flatMap((node) => {
-      const { role, term } = node.stateAt(this.time);
-      const leads = role === 'leader' && isRunning(this.phase, node.id);
-      return leads ? [{ id: node.id, term }] : [];
-    });
+    return this.run.leaderships.filter(({ from, to }) => from <= this.time && this.time < to);
+  }
+
+  /** The membership, if the run changes it. */
+  get era() {
+    return latest(this.run.eras, this.time);
+  }
+
+  /**
+   * Returns why a node does not run, or "".
+   * @param {string} id
+   */
+  stopOf(id) {
+    const { crash, phase, time } = this;
+    if (crash?.nodes?.includes(id) && crash.at <= time) return 'crashed';
+    if (phase.down?.includes(id)) return 'killed';
+    return phase.paused?.includes(id) ? 'paused' : '';
+  }
+
+  /**
+   * Returns the role to show for a node, or "". Only the list of events makes it a leader.
+   * @param {string} id
+   */
+  roleOf(id) {
+    if (this.stopOf(id)) return '';
+    if (this.leaders.some((leader) => leader.id === id)) return 'leader';
+    const [membership, ...others] = this.era?.roles[this.run.nodes.indexOf(id)] ?? ['voter'];
+    if (membership !== 'voter' && !others.length) {
+      return membership === 'not a member' ? 'removed' : membership;
+    }
+    const role = this.histories.get(id)?.stateAt(this.time).role ?? '';
+    return role === 'leader' ? '' : role;
+  }
+
+  /**
+   * Reports whether a node is known to store values. A witness has none.
+   * @param {string} id
+   */
+  storesValues(id) {
+    const mayBeWitness = this.era?.roles[this.run.nodes.indexOf(id)].includes('witness');
+    const isDown = ['killed', 'crashed'].includes(this.stopOf(id));
+    return !isDown && !mayBeWitness && this.roleOf(id) !== 'removed';
   }
 
   /** The mark on display. */

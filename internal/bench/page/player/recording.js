@@ -48,10 +48,12 @@
  */
 
 /**
- * A point in time that the viewer can jump to.
+ * An event of the run; see event in events.go. The viewer can jump to all but the leaderships.
  * @typedef {object} Mark
  * @property {number} at
- * @property {'anomaly' | 'step' | 'caption' | 'fault'} kind
+ * @property {number} [to] the end of a fault, a change, a crash or a leadership
+ * @property {'anomaly' | 'step' | 'caption' | 'fault' | 'change' | 'crash' | 'leader'} kind
+ * @property {number} [term] that of a leadership
  * @property {string} title
  * @property {string} [text]
  * @property {string} [code] the function that a caption names
@@ -115,6 +117,7 @@
  *   text: string[]}} points
  * @property {{messages: [number, number, string, string, string, number, string, number,
  *   string][]}[] | null} windows
+ * @property {{eras: {from: number, roles: string[][], voters: number[]}[] | null} | null} members
  */
 
 /** @typedef {ReturnType<typeof readRecording>} Recording */
@@ -226,13 +229,6 @@ export function latest(items, time) {
 }
 
 /**
- * Reports whether a node is neither killed nor paused.
- * @param {Phase} phase
- * @param {string} id
- */
-export const isRunning = ({ down, paused }, id) => !down?.includes(id) && !paused?.includes(id);
-
-/**
  * Returns the items that overlap an interval.
  * @template {{sent: number, end: number}} T
  * @param {T[]} items in the order of sending
@@ -299,6 +295,10 @@ export function readRecording(data, charts) {
     ...data,
     from: Math.max(data.from, start),
     nodes,
+    /** Each has the possible roles of each node in the membership, and numbers of voters. */
+    eras: (charts.members?.eras ?? []).map((era) => ({ ...era, at: era.from })),
+    leaderships: data.marks.filter(({ kind }) => kind === 'leader')
+      .map(({ at, to = 0, nodes: [id] = [], term = 0 }) => ({ from: at, to, id, term })),
     all,
     messages,
     bodies,

@@ -2,10 +2,9 @@
 
 import { seconds } from './describe.js';
 import { addSVG, part, refill } from './dom.js';
-import { isRunning } from './recording.js';
 
 /** @import {Playback} from './playback.js' */
-/** @import {Mark, Phase} from './recording.js' */
+/** @import {Mark} from './recording.js' */
 
 const MARGIN = 14;
 // The vertical positions of the rows, in pixels.
@@ -16,7 +15,9 @@ const AXIS_ROW = 68;
 // The least distance between two marks, and between two times on the axis, in pixels.
 const MARK_WIDTH = 16;
 const TICK_WIDTH = 70;
-export const MARK_SIGNS = { anomaly: '!', step: '◆', caption: '●', fault: '▾' };
+export const MARK_SIGNS = {
+  anomaly: '!', crash: '✕', step: '◆', caption: '●', fault: '▾', change: '±', leader: '',
+};
 
 /**
  * Returns the function from a time to a horizontal position.
@@ -39,42 +40,6 @@ export function timeAtPointer({ run: { from, to } }, clientX) {
 }
 
 /**
- * Returns the parts of a period in which a node was running.
- * @param {Phase[]} phases
- * @param {string} id
- * @param {number} from
- * @param {number} to
- */
-function runningParts(phases, id, from, to) {
-  const parts = [];
-  let start = from;
-  for (const [i, phase] of phases.entries()) {
-    if (isRunning(phase, id) || phase.at >= to) continue;
-    if (phase.at > start) parts.push({ from: start, to: phase.at });
-    start = Math.max(start, phases[i + 1]?.at ?? to);
-  }
-  return start < to ? [...parts, { from: start, to }] : parts;
-}
-
-/**
- * Returns the periods in which a node was running and acted as the leader.
- * @param {Playback} playback
- */
-function leaderships({ run, histories }) {
-  const periods = [];
-  for (const node of histories.values()) {
-    const changes = node.states.filter((state, i) => (
-      state.role !== node.states[i - 1]?.role || state.term !== node.states[i - 1]?.term));
-    for (const [i, { at, role, term }] of changes.entries()) {
-      if (role !== 'leader') continue;
-      const parts = runningParts(run.phases, node.id, at, changes[i + 1]?.at ?? run.to);
-      periods.push(...parts.map((period) => ({ ...period, id: node.id, term })));
-    }
-  }
-  return periods.sort((a, b) => a.from - b.from);
-}
-
-/**
  * Draws a bar for each leadership. A second row holds a leader that overlaps with another. The
  * labels have their own layer, in front of the cursor.
  * @param {Element} root
@@ -83,7 +48,9 @@ function leaderships({ run, histories }) {
 function drawLeaders(root, playback) {
   const scale = timeScale(playback);
   const rowEnds = [-Infinity, -Infinity];
-  const bars = leaderships(playback).map((period) => {
+  const { run } = playback;
+  const shown = run.leaderships.filter(({ from, to }) => to > run.from && from <= run.to);
+  const bars = shown.map((period) => {
     const row = rowEnds[0] <= period.from || rowEnds[0] <= rowEnds[1] ? 0 : 1;
     rowEnds[row] = Math.max(rowEnds[row], period.to);
     return { ...period, row };
@@ -132,7 +99,8 @@ function drawBackground(root, playback) {
   // Of marks that would cover each other, the more important is drawn. The menu has them all.
   /** @type {(mark: Mark) => number} */
   const weight = (mark) => (
-    Number(mark.kind === 'anomaly') + Number(mark === run.marks[run.opening]));
+    Number(mark.kind === 'anomaly' || mark.kind === 'crash')
+    + Number(mark === run.marks[run.opening]));
   /** @type {number[]} */
   const taken = [];
   for (const mark of playback.marks.toSorted((a, b) => weight(b) - weight(a))) {
