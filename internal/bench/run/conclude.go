@@ -113,10 +113,11 @@ func (b *bench) store(r *store.Result) {
 		Command: r.Command, Challenge: r.Challenge, LacksVerdict: b.lacksVerdict,
 	}
 	if crash, ok := errors.AsType[*process.CrashError](b.evidence.Failure); ok {
-		story.Crash = &result.Crash{Node: crash.Node}
-		if !r.Begun.IsZero() {
-			story.Crash.At = crash.At.Sub(r.Begun)
+		at := crash.At.Sub(r.Begun)
+		if r.Begun.IsZero() { // the journal then has the times of the bench's clock
+			at = b.clock.At(crash.At)
 		}
+		story.Crash = &result.Crash{Node: crash.Node, At: at}
 	}
 	if narrate := b.spec.Caller.Narrate; narrate != nil {
 		story = narrate(story)

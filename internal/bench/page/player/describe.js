@@ -118,7 +118,7 @@ export function describeFate({ id, sent, end, fate, fields: { loss } }) {
  * @param {Playback} playback
  */
 function describeMembers({ run, time, crash, era }) {
-  const change = run.marks.find(({ kind, at, to = at }) => (
+  const change = run.marks.find(({ kind, at, to = 0 }) => (
     kind === 'change' && at <= time && time <= to));
   return [
     crash && crash.at <= time ? crash.title : '',

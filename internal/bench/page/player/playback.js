@@ -75,6 +75,7 @@ export class Playback {
   /**
    * Reports whether the player can show a time. It has only a part of a long run.
    * @param {number} time
+   * @returns {boolean}
    */
   covers(time) {
     return this.run.from <= time && time <= this.run.to;
