@@ -336,6 +336,18 @@ func TestLeniencies(t *testing.T) {
 	})
 }
 
+func TestNoSuccessQuotesTheMostFrequentError(t *testing.T) {
+	t.Parallel()
+	ops := evidenceOf("read, read, read, read, read").History.Ops
+	for i, text := range []string{"starting", "starting", "no table 1", "no table 2", "no table 3"} {
+		ops[i].Outcome, ops[i].Code, ops[i].Text = history.Fail, history.NotSupported, text
+	}
+	got := neverSucceeds(ops, ops).Text
+	if !strings.Contains(got, "3 with this error") || !strings.HasSuffix(got, "no table 1") {
+		t.Error(got)
+	}
+}
+
 func TestSharedAnomaliesComeFirst(t *testing.T) {
 	t.Parallel()
 	var official, strict checker.Reading

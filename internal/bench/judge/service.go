@@ -8,6 +8,7 @@ import (
 	"maelraft/internal/bench/figures"
 	"maelraft/internal/bench/history"
 	"maelraft/internal/bench/result/subject"
+	"maelraft/internal/bench/workload"
 )
 
 // This file has the rules on whether the nodes have served their clients.
@@ -108,20 +109,14 @@ func notOK(ops []*history.Op) []*history.Op {
 // mostTelling returns the operation that best shows why operations did not succeed: the first with
 // a malformed reply, otherwise the first with the most frequent error. It returns nil if only
 // planned crashes have failed, or none.
-func mostTelling(ops []*history.Op) (telling *history.Op) {
+func mostTelling(ops []*history.Op) *history.Op {
 	failed := slices.DeleteFunc(notOK(ops), isPlannedCrash)
-	counts := map[history.Code]int{}
 	for _, o := range failed {
 		if o.Code == history.Malformed {
 			return o
 		}
-		counts[o.Code]++
 	}
-	for _, o := range failed {
-		if telling == nil || counts[o.Code] > counts[telling.Code] {
-			telling = o
-		}
-	}
+	telling, _ := workload.CommonestFailure(failed)
 	return telling
 }
 

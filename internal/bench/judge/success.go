@@ -65,8 +65,13 @@ func (e *Evidence) mustSucceed() []*history.Op {
 // neverSucceeds returns the cause for the operations of one function, which have all failed.
 func neverSucceeds(tried, all []*history.Op) cause {
 	op := cmp.Or(mostTelling(unserved(tried)), mostTelling(tried))
+	counts := fmt.Sprint(len(tried), " tried")
+	common, count := workload.CommonestFailure(unserved(tried))
+	if common == op && count < len(tried) {
+		counts += fmt.Sprintf(", %d with this error", count)
+	}
 	c := forBoth(testRule("no-success"), checker.Invalid, fmt.Sprintf(
-		"no %s operation succeeded (%d tried): %s", op.Entry().F, len(tried), workload.Trouble(op)))
+		"no %s operation succeeded (%s): %s", op.Entry().F, counts, workload.Trouble(op)))
 	c.Op = op
 	switch {
 	case op.Code.RejectsRequest():

@@ -4,11 +4,43 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"regexp"
 	"time"
 
 	"maelraft/internal/base/printable"
 	"maelraft/internal/bench/history"
 )
+
+var digits = regexp.MustCompile(`\d+`)
+
+// CommonestFailure returns the first of some failed operations that has their most frequent code,
+// and the most frequent text of that code. It also counts those with that error. Texts that differ
+// only in their numbers, such as keys or times, are the same.
+func CommonestFailure(failed []*history.Op) (op *history.Op, count int) {
+	alike := largestGroup(failed, func(o *history.Op) string { return o.Code.String() })
+	alike = largestGroup(alike, func(o *history.Op) string {
+		return digits.ReplaceAllString(o.Text, "")
+	})
+	if len(alike) == 0 {
+		return nil, 0
+	}
+	return alike[0], len(alike)
+}
+
+// largestGroup returns the operations with the most frequent key. In a tie, the earliest key wins.
+func largestGroup(ops []*history.Op, keyOf func(*history.Op) string) (largest []*history.Op) {
+	groups := map[string][]*history.Op{}
+	for _, o := range ops {
+		key := keyOf(o)
+		groups[key] = append(groups[key], o)
+	}
+	for _, o := range ops {
+		if group := groups[keyOf(o)]; len(group) > len(largest) {
+			largest = group
+		}
+	}
+	return largest
+}
 
 // Trouble describes a failed operation for the author of a node: the request, and the node's reply
 // or the lack of one.
