@@ -61,10 +61,11 @@ func requireCommit(r *checker.Reading, load []isolation.Transaction) {
 	if r.Verdict != checker.Valid || len(load) == 0 || slices.ContainsFunc(load, committed) {
 		return
 	}
+	op, _ := workload.CommonestFailure(history.Ops(load))
 	r.Add(checker.Anomaly{
-		Name: isolation.EmptyGraph, Ops: []*history.Op{load[0].Op},
+		Name: isolation.EmptyGraph, Ops: []*history.Op{op},
 		Meaning: "No transaction committed before the final reads.",
-		Story:   evidence.Lines{evidence.Of(load[0].Op, "%s", workload.Trouble(load[0].Op))},
+		Story:   evidence.Lines{evidence.Of(op, "%s", workload.Trouble(op))},
 	})
 }
 
