@@ -49,6 +49,7 @@ type lineEvent struct {
 // details are the fields of an Event that most events of other tools lack.
 type details struct {
 	Node, Text, Client string
+	Rule               string
 	Phase              Phase
 	NullReply          *NullReply
 	fields             string // see otherFields
@@ -125,6 +126,7 @@ func (s *events) parse(text []byte, e *lineEvent) error {
 	d := details{
 		Node: string(given.Node), Text: cmp.Or(given.Error.text, given.Text),
 		Client: string(given.Client), Phase: Phase(given.Phase), NullReply: given.NullReply,
+		Rule: given.Rule,
 	}
 	if given.Final {
 		d.Phase = Final

@@ -19,7 +19,7 @@ const noKeyField = "none"
 // definedFields are those that the Reader decodes, and those that Jepsen adds to an error.
 var definedFields = []string{
 	"index", "time", "process", "type", "f", "value", "error", "code", "text", "node", "phase",
-	"client", "msg_id", "final?", "exception", "null_reply",
+	"client", "msg_id", "final?", "exception", "null_reply", "broken_rule",
 }
 
 // otherFields returns the remaining fields of an event as a JSON object, or "" if there are none.

@@ -59,6 +59,7 @@ func appendEvent(b []byte, e Event) []byte {
 	b = append(append(b, `,"value":`...), jsonl.OneLine(e.Value)...)
 	optional(`,"error":`, e.Code.String())
 	optional(`,"text":`, e.Text)
+	optional(`,"broken_rule":`, e.Rule)
 	optional(`,"client":`, e.Client)
 	if e.MsgID != 0 {
 		b = strconv.AppendInt(append(b, `,"msg_id":`...), int64(e.MsgID), 10)

@@ -8,8 +8,8 @@ import (
 
 func TestAppendEventWritesWhatMarshalWrites(t *testing.T) {
 	full := Event{
-		1, 2, 3, "n0", Load, "fail", "cas", []byte(`[0,1]`), NotFound, "é\"\n", "c1", 4,
-		&NullReply{"it is null", true},
+		1, 2, 3, "n0", Load, "fail", "cas", []byte(`[0,1]`), NotFound, "é\"\n", "rule", "c1", 4,
+		&NullReply{Text: "it is null", Mild: true},
 	}
 	for i := range reflect.TypeOf(full).NumField() {
 		if reflect.ValueOf(full).Field(i).IsZero() {

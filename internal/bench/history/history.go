@@ -67,6 +67,7 @@ type Op struct {
 	Outcome           Outcome
 	Code              Code   // the error, unless the outcome is OK
 	Text              string // the error text, from the node or the client
+	Rule              string // of the protocol, if a reply has broken one
 	Client            string // the client's name in the message log, if there is one
 	MsgID             int    // of its first request
 	Invoked, Returned Moment
@@ -81,6 +82,7 @@ type Op struct {
 type NullReply struct {
 	Text string `json:"text"`           // says what is wrong, and quotes the reply
 	Mild bool   `json:"mild,omitempty"` // it stands for a list, which Maelstrom accepts
+	Rule string `json:"-"`              // see Op.Rule
 }
 
 // Violation reports whether a reply to the operation violated the protocol, and says how.

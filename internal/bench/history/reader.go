@@ -317,6 +317,7 @@ func (r *Reader) complete(e lineEvent) error {
 	}
 	o.Outcome, o.Code, o.Text, o.Returned = Outcome(e.Type), e.Code, e.Text, r.last
 	o.NullReply = e.NullReply
+	o.Rule = e.Rule
 	delete(r.open, e.Process)
 	return r.setValue(o.Op, e)
 }

@@ -27,6 +27,7 @@ type Event struct {
 	Value   json.RawMessage `json:"value"`
 	Code    Code            `json:"error,omitempty"`
 	Text    string          `json:"text,omitempty"`
+	Rule    string          `json:"broken_rule,omitempty"`
 	// Client and MsgID identify the first request of the operation.
 	Client string `json:"client,omitempty"`
 	MsgID  int    `json:"msg_id,omitempty"`
@@ -200,7 +201,7 @@ func newEvent(op *Op, kind string) Event {
 	return Event{
 		Process: Process(op.Process), Node: op.Node, Phase: op.Phase,
 		Type: kind, F: entry.F, Value: marshal(entry.Value), Code: op.Code, Text: op.Text,
-		NullReply: op.NullReply,
+		Rule: op.Rule, NullReply: op.NullReply,
 	}
 }
 

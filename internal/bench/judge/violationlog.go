@@ -24,10 +24,19 @@ type protocolRule struct {
 func ruleOf(v *protocol.Violation, op *history.Op) protocolRule {
 	rule := protocolRule{asks: v.Asks, mild: v.Mild}
 	if op != nil {
-		rule.asks = wording.RuleOf(v.Why)
+		rule.asks = brokenRule(op)
 		rule.null = op.NullReply != nil
 	}
 	return rule
+}
+
+// brokenRule returns the rule that a reply has broken. Earlier releases stored it only in the text.
+func brokenRule(op *history.Op) string {
+	if op.Rule != "" {
+		return op.Rule
+	}
+	text, _ := op.Violation()
+	return wording.RuleOf(text)
 }
 
 // ViolationLog counts violations and keeps the first of each rule. It is safe for concurrent use.

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"maelraft/internal/bench/cluster/protocol"
+	"maelraft/internal/bench/history"
 )
 
 func TestFrequentViolationDoesNotHideARareOne(t *testing.T) {
@@ -22,5 +23,16 @@ func TestFrequentViolationDoesNotHideARareOne(t *testing.T) {
 	}
 	if size := len(first[1].Error()); size > 1000 {
 		t.Errorf("a violation has %d bytes", size)
+	}
+}
+
+func TestRulesOfRepliesAreNotReadFromTheirTexts(t *testing.T) {
+	t.Parallel()
+	var log ViolationLog
+	for _, rule := range []string{"one", "another", "one"} {
+		log.AddFor(&history.Op{Code: history.Malformed, Rule: rule}, &protocol.Violation{})
+	}
+	if first := log.FirstOfEachRule(); len(first) != 2 {
+		t.Errorf("got %d rules", len(first))
 	}
 }

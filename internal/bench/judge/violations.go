@@ -9,7 +9,6 @@ import (
 	"maelraft/internal/bench/cluster/protocol"
 	"maelraft/internal/bench/history"
 	"maelraft/internal/bench/result/subject"
-	"maelraft/internal/bench/result/wording"
 )
 
 // noteMalformed records each malformed reply as a protocol violation.
@@ -86,7 +85,7 @@ func (e *Evidence) isBlockedBy(op *history.Op) bool {
 		return true
 	}
 	failedAlike := func(o *history.Op) bool {
-		return o.Code == history.Malformed && wording.RuleOf(o.Text) == wording.RuleOf(op.Text)
+		return o.Code == history.Malformed && brokenRule(o) == brokenRule(op)
 	}
 	failedFinal := slices.ContainsFunc(InPhase(e.History.Ops, history.Final), failedAlike)
 	return failedFinal && !hasSafetyAnomaly(e.checked.Official)

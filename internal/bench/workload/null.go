@@ -20,7 +20,8 @@ func (c *Client) readNull(violation *Malformed, place any) error {
 	case (isSet || kind == reflect.Slice) && decode([]byte("[]"), place) == nil:
 		return c.NullList(violation)
 	case kind == reflect.Map && decode([]byte("{}"), place) == nil:
-		c.OnNull(history.NullReply{Text: violation.Error()}) // Maelstrom rejects this one
+		// Maelstrom rejects this one.
+		c.OnNull(history.NullReply{Text: violation.Error(), Rule: violation.Asks})
 		return nil
 	}
 	return violation

@@ -264,8 +264,9 @@ func (r *Run) await(ctx context.Context, c *client, op *history.Op) *history.Op 
 	if err != nil {
 		r.explain(op, err, c.LastReply())
 	}
-	if op.Code != history.Malformed {
+	if op.Code != history.Malformed && null != nil {
 		op.NullReply = null
+		op.Rule = null.Rule
 	}
 	r.Recorder.Return(op)
 	r.trackSilence(op)
@@ -311,5 +312,6 @@ func (r *Run) explain(op *history.Op, err error, reply []byte) {
 			quoting.Reply = reply
 		}
 		op.Text = quoting.Error()
+		op.Rule = bad.Asks
 	}
 }

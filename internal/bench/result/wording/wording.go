@@ -13,8 +13,8 @@ import (
 // These enclose the rule in the text of a malformed reply.
 const beforeRule, afterRule = ". The protocol requires: ", ". The reply was: "
 
-// MalformedReply says what is wrong with a reply, and which rule it breaks. A history has only this
-// text.
+// MalformedReply says what is wrong with a reply, and which rule it breaks. The histories of earlier
+// releases have only this text.
 func MalformedReply(why, rule string, reply []byte) string {
 	return fmt.Sprintf("%s%s%s%s%.300s", why, beforeRule, rule, afterRule, reply)
 }
