@@ -171,12 +171,21 @@ func (c *Cluster) start(id string, args []string) (*process, error) {
 // maxLast is how many bytes are kept of the last message.
 const maxLast = 300
 
-// Write writes messages to the node's stdin, one per line, and remembers the last.
+// packetType marks the packets of a wrapped server, which say nothing to a reader.
+var packetType = []byte(`"type":"` + protocol.PacketType + `"`)
+
+// Write writes messages to the node's stdin, one per line, and remembers the last that is not a
+// packet.
 func (p *process) Write(lines []byte) (int, error) {
-	line := bytes.TrimSuffix(lines, []byte("\n"))
-	line = line[bytes.LastIndexByte(line, '\n')+1:]
-	last := string(line[:min(len(line), maxLast)])
-	p.last.Store(&last)
+	var latest []byte
+	for line := range bytes.Lines(lines) {
+		if start := line[:min(len(line), maxLast)]; !bytes.Contains(start, packetType) {
+			latest = start
+		}
+	}
+	if latest != nil {
+		p.last.Store(new(strings.TrimSuffix(string(latest), "\n")))
+	}
 	p.input.Add(len(lines))
 	n, err := p.Stdin.Write(lines)
 	if errors.Is(err, syscall.EPIPE) {

@@ -61,6 +61,17 @@ func TestErrorLogIsBounded(t *testing.T) {
 	}
 }
 
+func TestPacketIsNotTheLastMessage(t *testing.T) {
+	t.Parallel()
+	const read, packet = `{"body":{"type":"read"}}`, `{"body":{"type":"ip_packet"}}` + "\n"
+	p := &process{Running: launch(t, "cat >/dev/null")}
+	for _, lines := range []string{read + "\n" + packet, packet} {
+		if _, err := p.Write([]byte(lines)); err != nil || *p.last.Load() != read {
+			t.Errorf("the last message is %s, after %v", *p.last.Load(), err)
+		}
+	}
+}
+
 // launch starts a shell script as a node.
 func launch(t *testing.T, script string) *Running {
 	t.Helper()
