@@ -65,13 +65,20 @@ func writeNotServed(i impasse) explanation {
 		return m.reply != nil && m.reply.delivered() && m.reply.field("success").Bool()
 	}))
 	e := explanation{evidence: lines(write, write.reply), atAnySpeed: true}
+	isAcknowledged := write.reply == nil && i.t.isMajority(acknowledged.receivers())
 	switch {
+	case isAcknowledged && !i.readsOn(acknowledged, later):
+		e.evidence = append(e.evidence,
+			"a majority acknowledged an entry of "+leader+", but it never acted on those replies")
+		e.advice = "The leader may have stopped reading its input. A handler must not wait for " +
+			"the commit, or hold a lock meanwhile: remember the client, return, and reply when " +
+			"the entry is applied."
 	case len(later) < repeated:
 	case len(carriers) == 0:
 		e.evidence = append(e.evidence, leader+" was the leader, and sent no entry afterward")
 		e.advice = "The leader must append each request to its log and send the entry to the " +
 			"followers, as 'maelraft help raft-replication' shows."
-	case write.reply != nil || !i.t.isMajority(acknowledged.receivers()):
+	case !isAcknowledged, len(i.stalls) > 0: // a node with unread input may lack the replies
 	case last(later).raft.LeaderCommit.N <= acknowledged[0].raft.PrevLogIndex.N:
 		e.evidence = append(e.evidence,
 			"a majority acknowledged an entry of "+leader+
@@ -83,4 +90,19 @@ func writeNotServed(i impasse) explanation {
 		e.advice = "Apply each committed entry, and then reply to the client that waits for it."
 	}
 	return e
+}
+
+// readsOn reports whether a leader has shown that it reads its input after the acknowledgments of
+// an entry: it has sent a follower something new, or has answered a message. A timer alone only
+// repeats the last request.
+func (i impasse) readsOn(acknowledged, sent raftMessages) bool {
+	return slices.ContainsFunc(acknowledged, func(old *raftMessage) bool {
+		isNew := func(m *raftMessage) bool {
+			isSame := m.raft.PrevLogIndex == old.raft.PrevLogIndex &&
+				len(m.raft.Entries) == len(old.raft.Entries)
+			return m.Dest == old.Dest && !isSame
+		}
+		return slices.ContainsFunc(sent.sent(old.reply.End, i.to), isNew) ||
+			slices.ContainsFunc(between(i.t.from[old.Src], old.reply.End, i.to), (*message).isReply)
+	})
 }

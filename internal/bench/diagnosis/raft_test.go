@@ -333,6 +333,13 @@ var raftImpasses = []struct {
 	{"entries are not committed", "", func(s *raftScript) {
 		stallWrite(s, 0, 1)
 	}, "never reached it", "advance its commit index"},
+	{"a handler waits for the commit", "", func(s *raftScript) {
+		s.elect("n1", 1, noEntry, "n2")
+		s.deliver(s.send("c1", "n1", raftWrite(1, 1)))
+		for range repeated { // a timer on another thread
+			s.agree(s.offer("n1", "n2", 1, noEntry, 0, 1))
+		}
+	}, "never acted on those replies", "A handler must not wait"},
 	{"writes are not answered", "", func(s *raftScript) {
 		stallWrite(s, 1, 1)
 	}, "never answered", "reply to the client"},
