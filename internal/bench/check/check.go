@@ -122,7 +122,7 @@ func (s Source) Check(ctx context.Context, opts Options) (Result, error) {
 	r.Notes, r.Unserved, r.NullLists = h.Remarks, judge.CountUnserved(h), judge.CountNullLists(h)
 	r.KeyNotes = h.KeyRemarks
 	r.Figures.Operations, r.Figures.ByFunction = figures.Count(h.Ops)
-	r.Explained = diagnosis.NameKills(h, summary.FirstFinding(r.Result))
+	r.Explained = diagnosis.NameFaults(h, summary.FirstFinding(r.Result))
 	if s.run != nil && !opts.Raft && !opts.hasOtherModels(h) {
 		r.Explained = s.run.explained(r.Explained)
 	}

@@ -53,8 +53,8 @@ func TestWorkGrowsWithTheHistory(t *testing.T) {
 
 func TestKillInAFileIsNotTheBenchs(t *testing.T) {
 	r, _ := checkText(t, generate(shape{"unique-ids", forgets, true, 30, 1, 30}))
-	if want := "Between these operations, n1 was killed at 0.060 s."; r.Explained.Kill != want {
-		t.Errorf("got %q, want %q", r.Explained.Kill, want)
+	if want := "Between these operations, n1 was killed at 0.060 s."; r.Explained.Faults != want {
+		t.Errorf("got %q, want %q", r.Explained.Faults, want)
 	}
 }
 

@@ -33,6 +33,7 @@ func (r *run) gossipNotResent(a checker.Anomaly) explanation {
 			evidence: append(lines(m), node+" ends with only the deltas that have reached it"),
 			advice: notRedelivered + "A repeated delta may count twice, so send counts instead, " +
 				"and resend them periodically. " + r.countPerNode(),
+			blamesDrop: true,
 		}
 	}
 	for _, carriers := range [][]*message{ofType, gossip} {
@@ -42,6 +43,7 @@ func (r *run) gossipNotResent(a checker.Anomaly) explanation {
 				evidence: append(lines(m), seen),
 				advice: notRedelivered + "Resend each node's whole count periodically, " +
 					"about once a second, even while no add arrives.",
+				blamesDrop: true,
 			}
 		}
 	}

@@ -75,8 +75,12 @@ type explanation struct {
 	evidence []string  // is added to the finding's Evidence
 	cited    exception // precedes the evidence, if it exists
 	advice   string    // the cause and the remedy, or "" if the evidence does not decide
-	// kill is the one to name if there are several, or nil; see killSentence.
+	// kill is the one to name if there are several, or nil; see faultSentence.
 	kill *history.Moment
+	// loss says what a power cut has lost. A finding keeps it even if its advice is dropped.
+	loss string
+	// blamesDrop reports that the advice is to resend what the network has dropped.
+	blamesDrop bool
 	// leads reports that the finding explains the others, even if there is no advice.
 	leads bool
 	// atAnySpeed reports that slowness cannot produce the evidence, and that more time would not
@@ -120,11 +124,26 @@ func (from Run) traffic() *traffic {
 func explain(r *run) {
 	findings := r.result.Findings
 	first, firstRule := firstWithoutRule(findings), len(rules)
+	found := make([]explanation, len(findings))
 	for i := range findings {
-		found, by := r.apply(findings[i])
-		r.amend(&findings[i], found)
+		var by int
+		found[i], by = r.apply(findings[i])
+		r.amend(&findings[i], found[i])
 		if by < firstRule && r.mayLead(findings[i], findings[0]) {
 			first, firstRule = i, by
+		}
+	}
+	if len(findings) == 0 {
+		return
+	}
+	blamesDrop := found[first].blamesDrop
+	if loss := slices.IndexFunc(findings, findings[first].MayFollowLoss); loss >= 0 {
+		findings[loss].Advice = cmp.Or(findings[loss].Advice, findings[first].Advice)
+		first = loss
+	}
+	for i, e := range found {
+		if i != first && e.loss != "" {
+			findings[i].Text += " " + e.loss
 		}
 	}
 	isExcused := first > 0 && slices.Contains(excuses, findings[0].Subject.Kind)
@@ -134,7 +153,7 @@ func explain(r *run) {
 		r.result.Findings[0].Advice = r.result.Findings[1].Advice
 	}
 	dropLaterAdvice(r.result.Findings)
-	r.showException()
+	r.showException(blamesDrop)
 	showDowngraded(r.result)
 }
 
@@ -200,8 +219,8 @@ func (r *run) amend(f *result.Finding, e explanation) {
 		}
 	}
 	f.Text = cmp.Or(e.text, f.Text)
-	if f.Anomaly != nil && r.virtual == nil { // the story of a schedule lists its crashes
-		addKill(f, killSentence(r.History, r.example(*f), e.kill))
+	if r.virtual == nil { // the story of a schedule lists its crashes
+		addFaults(f, faultSentence(actively, r.History, *f, e.kill))
 	}
 }
 

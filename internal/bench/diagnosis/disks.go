@@ -1,11 +1,14 @@
 package diagnosis
 
 import (
+	"cmp"
 	"errors"
+	"math"
 	"slices"
 
 	"maelraft/internal/base/printable"
 	"maelraft/internal/bench/checker"
+	"maelraft/internal/bench/checker/registers"
 	"maelraft/internal/bench/cluster/process"
 	"maelraft/internal/bench/faults/faultplan"
 	"maelraft/internal/bench/figures"
@@ -26,32 +29,38 @@ const (
 		"get them back before it serves or votes."
 )
 
-// blameDisk returns the last wipe among some kills, or else the first power cut that has lost
-// unsynced data, with its advice. It returns the zero explanation if there is neither.
-func (r *run) blameDisk(kills []history.Moment) explanation {
+// blameDisk returns the last wipe among some kills, or else the power cut that has lost what an
+// operation had, with its advice. It returns the zero explanation if there is neither.
+func (r *run) blameDisk(kills []history.Moment, had *history.Op) explanation {
 	for _, kill := range slices.Backward(kills) {
 		if r.KillAt(kill).Fault == faultplan.Wipe {
 			return explanation{kill: &kill, advice: adviceWipe}
 		}
 	}
-	lossy := map[history.Moment]cut{}
-	for _, node := range slices.Backward(r.Nodes) {
-		for _, c := range r.lossyCuts(node) {
-			lossy[c.Moment] = c
-		}
+	var lossy []cut
+	for _, node := range r.Nodes {
+		isAmongKills := func(c cut) bool { return slices.Contains(kills, c.Moment) }
+		lossy = append(lossy, where(r.lossyCuts(node), isAmongKills)...)
 	}
-	for _, kill := range kills {
-		if c, hasLost := lossy[kill]; hasLost {
-			return explanation{kill: &kill, advice: c.explainLostData()}
-		}
+	if len(lossy) == 0 {
+		return explanation{}
 	}
-	return explanation{}
+	slices.SortStableFunc(lossy, func(a, b cut) int { return a.Index - b.Index })
+	toFront(lossy, func(c cut) bool { return c.node == had.Node })
+	// A cut that was over before the reply cannot have lost what the operation had.
+	active := r.FaultsWithin(had.Returned.Index, math.MaxInt)
+	toFront(lossy, func(c cut) bool {
+		return slices.ContainsFunc(active, func(f history.Fault) bool { return f.From == c.Moment })
+	})
+	c := lossy[0]
+	return explanation{kill: &c.Moment, advice: c.explainLostData(), loss: c.describe()}
 }
 
 // cut is a power cut of one node.
 type cut struct {
 	history.Moment
 	figures.Losses
+	node string
 }
 
 // describe says what the cut has done.
@@ -89,7 +98,7 @@ func (r *run) cuts(node string) (all []cut) {
 	})
 	for i, losses := range r.result.Faults.Disks.Cuts[node] {
 		if i < len(moments) {
-			all = append(all, cut{moments[i], losses})
+			all = append(all, cut{moments[i], losses, node})
 		}
 	}
 	return all
@@ -143,6 +152,35 @@ func lostWithDisk(r *run, a checker.Anomaly) explanation {
 	if r.failedBeforeKills() {
 		return explanation{}
 	}
-	kills, _ := killsOf(r.History, a)
-	return r.blameDisk(kills)
+	from, to, _ := periodOf(r.History, result.Finding{Anomaly: &a, Wrong: a.Ops})
+	var kills []history.Moment
+	for _, kill := range r.AllKills() {
+		if from < kill.Index && kill.Index < to {
+			kills = append(kills, kill.Moment)
+		}
+	}
+	if len(kills) == 0 {
+		return explanation{}
+	}
+	return r.blameDisk(kills, r.lastWitness(a, last(kills)))
+}
+
+// lastWitness returns the last operation before a kill that is known to have had the data which an
+// anomaly misses, or else the anomaly's earliest operation.
+func (r *run) lastWitness(a checker.Anomaly, kill history.Moment) *history.Op {
+	earliest := history.ByReturn(a.Ops)[0]
+	witnesses := history.ByReturn(a.Offenders())[:1]
+	if a.Name == registers.NotLinearizable {
+		witnesses = a.Ops
+	} else if slices.Contains(missingAtEnd, a.Name) {
+		written, _ := dataOf(earliest)
+		witnesses = where(r.Ops, func(op *history.Op) bool {
+			_, read := dataOf(op)
+			return every(written, func(d datum) bool { return slices.Contains(read, d) })
+		})
+	}
+	precedesKill := func(op *history.Op) bool {
+		return succeeded(op) && op.Invoked.Index < kill.Index
+	}
+	return cmp.Or(last(history.ByReturn(where(witnesses, precedesKill))), earliest)
 }

@@ -89,10 +89,7 @@ func (r *run) unhandled(node string) []exception {
 
 // showException adds to the first finding the exception that belongs to its operation. If the run
 // does not show whether an exception is the cause, the finding only says where it is.
-func (r *run) showException() {
-	if len(r.result.Findings) == 0 {
-		return
-	}
+func (r *run) showException(blamesDrop bool) {
 	f := &r.result.Findings[0]
 	if f.Anomaly == nil && len(f.Wrong) == 0 {
 		return
@@ -102,7 +99,7 @@ func (r *run) showException() {
 	case f.Evidence.Index(evidence.Exception) >= 0: // a rule has cited it
 	case e.exists():
 		f.Evidence = append(f.Evidence, e.cite())
-	case f.Advice == "", f.Anomaly != nil && r.result.Faults.Dropped > 0: // it may have ended retries
+	case f.Advice == "", blamesDrop: // it may have ended retries
 		for _, node := range suspects {
 			if e := first(r.unhandled(node)); e.exists() {
 				line := evidence.Remarkf("%s has an exception, which may be unrelated", e.log())

@@ -85,8 +85,8 @@ func idRepeated(r *run, a checker.Anomaly) explanation {
 		return explanation{advice: "No node repeats an id of its own, but nodes choose the same " +
 			"ones. Put the node's name from init into each id."}
 	case one.Node == other.Node && len(r.killsBetween(one, other)) > 0 && !r.repeatsWithoutKill():
-		return r.blameRestart(r.killsBetween(one, other), one.Node+" starts its ids again after a "+
-			"restart. Store the counter, or add a new random number at each start.")
+		return r.blameRestart(r.killsBetween(one, other), one, one.Node+" starts its ids again "+
+			"after a restart. Store the counter, or add a new random number at each start.")
 	case one.Node == other.Node && !inTurn && every(all, r.isCounted):
 		return explanation{advice: fmt.Sprintf("%s handled both requests at the same time. Read "+
 			"and increment the counter in one step, under a lock.", one.Node)}

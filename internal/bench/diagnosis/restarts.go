@@ -37,9 +37,10 @@ func (r *run) restartAdvice(remedy string) string {
 	return advice
 }
 
-// blameRestart explains data that one of some kills has destroyed. The remedy is for a plain kill.
-func (r *run) blameRestart(kills []history.Moment, remedy string) explanation {
-	if e := r.blameDisk(kills); e.advice != "" {
+// blameRestart explains data that one of some kills has destroyed since an operation had it. The
+// remedy is for a plain kill.
+func (r *run) blameRestart(kills []history.Moment, had *history.Op, remedy string) explanation {
+	if e := r.blameDisk(kills, had); e.advice != "" {
 		return e
 	}
 	return explanation{advice: r.restartAdvice(remedy)}
@@ -87,7 +88,7 @@ func forgottenInRestart(r *run, a checker.Anomaly) explanation {
 	if len(kills) == 0 || slices.ContainsFunc(sample(where(r.Ops, isMissing)), r.comesBack) {
 		return explanation{}
 	}
-	e := r.blameRestart(kills, adviceStore)
+	e := r.blameRestart(kills, stored, adviceStore)
 	e.kill = cmp.Or(e.kill, &kills[0])
 	return e
 }
@@ -118,8 +119,8 @@ func elementGoneAfterRestart(r *run, a checker.Anomaly) explanation {
 			continue
 		}
 		if kills := r.killsBetween(had, final); len(kills) > 0 {
-			e := r.blameRestart(kills, fmt.Sprintf("%s did not get %s back after a restart. Load "+
-				"the data from disk or from other nodes at the start.", had.Node, name))
+			e := r.blameRestart(kills, had, fmt.Sprintf("%s did not get %s back after a restart. "+
+				"Load the data from disk or from other nodes at the start.", had.Node, name))
 			e.kill = cmp.Or(e.kill, &kills[0])
 			e.evidence = []string{fmt.Sprintf("%s last returned it at %s, and was killed at %s",
 				had.Node, seconds(had.Returned.Time), seconds(e.kill.Time))}

@@ -175,9 +175,10 @@ func (r *run) explainsHolders(u update, carriers []*message) bool {
 
 // lostInRestart explains an update that a node lacks which was killed after it had acknowledged it.
 func (r *run) lostInRestart(u update) explanation {
-	kill := last(r.Kills(u.op.Node))
+	isLater := func(kill history.Moment) bool { return u.op.Returned.Index < kill.Index }
+	kills := where(r.Kills(u.op.Node), isLater)
 	hasElements := func(op *history.Op) bool { return setOf(op).Elements.Len() > 0 }
-	isAcknowledged := succeeded(u.op) && u.op.Returned.Index < kill.Index
+	isAcknowledged := succeeded(u.op) && len(kills) > 0
 	if !isAcknowledged || !slices.Contains(u.lacking, u.op.Node) ||
 		!slices.ContainsFunc(r.Ops, hasElements) {
 		return explanation{}
@@ -185,7 +186,7 @@ func (r *run) lostInRestart(u update) explanation {
 	// Copies at other nodes are no remedy, because the nemesis also kills all nodes at once.
 	remedy := fmt.Sprintf("%s lost %s when it was killed. Store an update on disk before you "+
 		"acknowledge it, and load it at the start.", u.op.Node, u.name)
-	return r.blameRestart([]history.Moment{kill}, remedy)
+	return r.blameRestart(kills, u.op, remedy)
 }
 
 // receivedButMissing shows an element that a node lacks although it has received it.
@@ -194,9 +195,8 @@ func (r *run) receivedButMissing(received *message) explanation {
 	e := explanation{evidence: lines(received, received.reply)}
 	isLater := func(kill history.Moment) bool { return kill.Time > received.End }
 	if kills := where(r.Kills(node), isLater); len(kills) > 0 {
-		kill := r.KillAt(kills[0])
-		kill.Nodes = []string{node}
-		e.evidence = slices.Insert(e.evidence, 0, killLine(kill))
+		kill := history.Fault{Name: r.KillAt(kills[0]).Fault, Nodes: []string{node}, From: kills[0]}
+		e.evidence = slices.Insert(e.evidence, 0, actively([]history.Fault{kill}))
 	}
 	return e
 }

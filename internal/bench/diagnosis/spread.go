@@ -155,7 +155,9 @@ func (r *run) notResent(u update, carriers []*message) explanation {
 			advice = sender + " made no attempt after the fault had ended. Keep sending until the " +
 				"receiver acknowledges, and limit the delay to about a second."
 		}
-		return explanation{evidence: append(lines(last(tries)), seen), advice: advice}
+		return explanation{
+			evidence: append(lines(last(tries)), seen), advice: advice, blamesDrop: len(tries) == 1,
+		}
 	}
 	return explanation{}
 }

@@ -32,6 +32,20 @@ func (s spans) overlap(first, last int) bool {
 	return i < len(s) && s[i].from <= last
 }
 
+// Fault is a fault from its start to its end.
+type Fault struct {
+	Name     string   // as in a plan; every cut of links is a partition
+	Nodes    []string // that it has hit, or the minority of a partition; it may have none
+	From, To Moment   // To has the largest index if the fault has not ended
+	grudge   map[string][]string
+}
+
+// FaultsWithin returns the faults that were active between two indexes, in order.
+func (h *History) FaultsWithin(from, to int) []Fault {
+	isOutside := func(f Fault) bool { return f.To.Index < from || to < f.From.Index }
+	return slices.DeleteFunc(slices.Clone(h.faults().all), isOutside)
+}
+
 // Kill is a fault in which nodes have lost their volatile state.
 type Kill struct {
 	Moment
@@ -84,8 +98,8 @@ func (h *History) Lives(ops []*Op) (runs [][]int) {
 // Apart returns the nodes that were partitioned from node at the given moment, in either direction.
 func (h *History) Apart(node string, at Moment) []string {
 	apart := map[string]bool{}
-	for _, p := range h.faults().partitions {
-		if at.Index < p.from || p.to <= at.Index {
+	for _, p := range h.faults().all {
+		if at.Index < p.From.Index || p.To.Index <= at.Index {
 			continue
 		}
 		for receiver, senders := range p.grudge {

@@ -2,6 +2,7 @@ package history
 
 import (
 	"encoding/json"
+	"maps"
 	"math"
 	"slices"
 	"strings"
@@ -17,13 +18,13 @@ func (n Note) BeginsFault() bool { return strings.HasPrefix(n.F, "start") }
 
 // timeline has the faults of a history. Each of its lists is in the order of the notes.
 type timeline struct {
-	notes      []Note // that it was made from
-	kills      []Kill
-	killsOf    map[string][]Moment // by node
-	starts     []Moment            // of all faults
-	active     spans               // while any fault is active
-	halted     spans               // while any node is killed or paused
-	partitions []partition
+	notes   []Note // that it was made from
+	kills   []Kill
+	killsOf map[string][]Moment // by node
+	starts  []Moment            // of all faults
+	active  spans               // while any fault is active
+	halted  spans               // while any node is killed or paused
+	all     []Fault
 }
 
 // span is the time from the note with one index to that with another, which may be forever.
@@ -46,12 +47,6 @@ func (s *spans) set(holds bool, at int) {
 	}
 }
 
-// partition is a grudge, and the time for which it holds.
-type partition struct {
-	span
-	grudge map[string][]string
-}
-
 // faults returns the timeline. It parses the notes again only if Notes is another list.
 func (h *History) faults() *timeline {
 	t, isParsed := h.timeline.Load().(*timeline)
@@ -67,32 +62,33 @@ func isSameList(a, b []Note) bool { return len(a) == len(b) && (len(a) == 0 || &
 func parseFaults(notes []Note) *timeline {
 	t := &timeline{notes: notes, killsOf: map[string][]Moment{}}
 	active, halting := map[faultID]bool{}, map[faultID]bool{}
-	cutting := map[faultID]int{} // indexes into partitions
-	heal := func(id faultID, at int) {
-		if i, isCutting := cutting[id]; isCutting {
-			t.partitions[i].to = at
-			delete(cutting, id)
+	open := map[faultID][]int{} // indexes into all
+	end := func(id faultID, at Moment) {
+		for _, i := range open[id] {
+			t.all[i].To = at
 		}
+		delete(open, id)
 	}
 	for _, n := range notes {
 		id := n.faultID()
 		if strings.HasPrefix(n.F, "stop") {
 			delete(active, id)
 			delete(halting, id)
-			heal(id, n.Index)
-		} else if grudge := n.grudge(); grudge != nil {
-			heal(id, n.Index)
-			cutting[id] = len(t.partitions)
-			t.partitions = append(t.partitions, partition{span{n.Index, forever}, grudge})
+			end(id, n.Moment)
+		} else if f, hasEffect := n.fault(id.name); hasEffect {
+			if faultplan.Kills(id.name) {
+				t.addKill(f)
+			} else if f.grudge != nil {
+				end(id, n.Moment) // it replaces the last one
+			}
+			open[id] = append(open[id], len(t.all))
+			t.all = append(t.all, f)
 		}
 		if n.BeginsFault() {
 			active[id] = true
 			t.starts = append(t.starts, n.Moment)
-			if faultplan.Kills(id.name) || id.name == faultplan.Pause {
+			if haltsNodes(id.name) {
 				halting[id] = true
-			}
-			if faultplan.Kills(id.name) {
-				t.addKill(n, id.name)
 			}
 		}
 		t.active.set(len(active) > 0, n.Index)
@@ -101,16 +97,48 @@ func parseFaults(notes []Note) *timeline {
 	return t
 }
 
-// addKill records a kill, unless it has hit no node.
-func (t *timeline) addKill(n Note, fault string) {
+func haltsNodes(fault string) bool { return faultplan.Kills(fault) || fault == faultplan.Pause }
+
+// fault returns the fault that a note starts. A kill or a pause without nodes has no effect, and
+// neither has a partition without a grudge.
+func (n Note) fault(name string) (f Fault, hasEffect bool) {
 	var hit struct{ Nodes []string }
-	if json.Unmarshal(n.Value, &hit) != nil || len(hit.Nodes) == 0 {
-		return
+	_ = json.Unmarshal(n.Value, &hit) // any other value names no node
+	f = Fault{Name: name, From: n.Moment, To: Moment{Index: forever}, grudge: n.grudge()}
+	f.Nodes = slices.Compact(sortNodes(slices.Values(hit.Nodes)))
+	switch {
+	case haltsNodes(name):
+		return f, n.BeginsFault() && len(f.Nodes) > 0
+	case f.grudge != nil:
+		f.Name = faultplan.Partition
+		f.Nodes = mostCutOff(f.grudge)
+		return f, true
 	}
-	nodes := slices.Compact(sortNodes(slices.Values(hit.Nodes)))
-	t.kills = append(t.kills, Kill{n.Moment, fault, nodes})
-	for _, node := range nodes {
-		t.killsOf[node] = append(t.killsOf[node], n.Moment)
+	return f, n.BeginsFault() && name != "" && name != faultplan.Partition
+}
+
+// mostCutOff returns the nodes that lose the most links, if they are fewer than the others.
+func mostCutOff(grudge map[string][]string) []string {
+	lost, most := map[string]int{}, 0
+	for receiver, senders := range grudge {
+		for _, sender := range senders {
+			lost[receiver]++
+			lost[sender]++
+			most = max(most, lost[receiver], lost[sender])
+		}
+	}
+	all := len(lost)
+	maps.DeleteFunc(lost, func(_ string, links int) bool { return links < most })
+	if 2*len(lost) >= all {
+		return nil
+	}
+	return sortNodes(maps.Keys(lost))
+}
+
+func (t *timeline) addKill(f Fault) {
+	t.kills = append(t.kills, Kill{f.From, f.Name, f.Nodes})
+	for _, node := range f.Nodes {
+		t.killsOf[node] = append(t.killsOf[node], f.From)
 	}
 }
 

@@ -33,8 +33,8 @@ type Finding struct {
 	// Wrong are the operations that are involved, or whose results are missing.
 	Wrong []*history.Op `json:"-"`
 
-	// Kill is the sentence of Text that names a kill between these operations, or "".
-	Kill string `json:"-"`
+	// Faults is the part of Text that names the faults around these operations, or "".
+	Faults string `json:"-"`
 
 	// At most one of these is set: the part of the Result that the finding is about.
 	Anomaly   *checker.Anomaly    `json:"-"`
@@ -64,7 +64,7 @@ func (r Result) AllFindings() []Finding {
 func (r Result) listFindings() (all []Finding) {
 	for _, c := range r.AllCauses().AboutNodes().Listed(r.Quirks) {
 		f := r.findingOf(c)
-		f.Verdict, f.severity = c.Verdict(r.Quirks), r.AllCauses().severityOf(c)
+		f.Verdict, f.severity = c.Verdict(r.Quirks), r.AllCauses().weightOf(c)
 		all = append(all, f)
 	}
 	slices.SortStableFunc(all, func(a, b Finding) int {

@@ -20,6 +20,51 @@ const (
 // what both sets of rules reject, and then what only the strict rules reject.
 func (f Finding) Outranks(other Finding) bool { return f.severity < other.severity }
 
+// losses are the anomalies in which acknowledged data is gone, or was overwritten.
+var losses = []string{
+	"lost-write", "unseen", "inconsistent-offsets", "lost-element", "forgotten-element",
+	"lost-increment",
+}
+
+// mayFollowLoss reports whether other is a loss, and anomaly a lesser one. Those beyondMaelstrom
+// are not lesser, because they can explain a loss.
+func mayFollowLoss(anomaly, other string) bool {
+	isLesser := !slices.Contains(losses, anomaly) && !slices.Contains(beyondMaelstrom, anomaly)
+	return anomaly != "" && isLesser && slices.Contains(losses, other)
+}
+
+// MayFollowLoss reports whether other is lost data, and f a lesser anomaly of the same verdict.
+func (f Finding) MayFollowLoss(other Finding) bool {
+	return f.Anomaly != nil && f.Verdict == other.Verdict && mayFollowLoss(f.Name, other.Name)
+}
+
+// weightOf is severityOf, but lost data weighs as much as any anomaly that may follow from it.
+func (all Causes) weightOf(c Cause) severity {
+	weight := all.severityOf(c)
+	for _, other := range all {
+		if mayFollowLoss(other.Anomaly, c.Anomaly) {
+			weight = min(weight, all.severityOf(other))
+		}
+	}
+	return weight
+}
+
+// lossFirst moves the first loss before the anomalies of its verdict that may follow from it.
+func (all Causes) lossFirst(quirks bool) {
+	for i, c := range all {
+		at := slices.IndexFunc(all, func(other Cause) bool {
+			isSameVerdict := c.Verdict(quirks) == other.Verdict(quirks)
+			return isSameVerdict && mayFollowLoss(c.Anomaly, other.Anomaly)
+		})
+		if at > i {
+			loss := all[at]
+			copy(all[i+1:], all[i:at])
+			all[i] = loss
+			return
+		}
+	}
+}
+
 // IsStrictOnly reports whether only the strict rules reject what a cause is about.
 func (all Causes) IsStrictOnly(c Cause) bool { return all.severityOf(c) == strictOnly }
 
@@ -66,9 +111,10 @@ func (all Causes) worstFirst(quirks bool) Causes {
 		if c.Crash {
 			return nil
 		}
-		return []int{slices.Index(verdicts, c.Verdict(quirks)), int(all.severityOf(c))}
+		return []int{slices.Index(verdicts, c.Verdict(quirks)), int(all.weightOf(c))}
 	}
 	sorted := slices.Clone(all)
 	slices.SortStableFunc(sorted, func(a, b Cause) int { return slices.Compare(key(a), key(b)) })
+	sorted.lossFirst(quirks)
 	return sorted
 }

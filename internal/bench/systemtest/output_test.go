@@ -64,7 +64,7 @@ func TestShortScreenKeepsTheWrongOperation(t *testing.T) {
 		"txn-list-append": regexp.MustCompile(`T\d is \[`),
 	} {
 		r, _ := mistake{node: forgetful, options: Flags{NodeCount: 1}}.run(t, workload)
-		isAnomaly := func(f result.Finding) bool { return f.Anomaly != nil }
+		isAnomaly := func(f result.Finding) bool { return f.Anomaly != nil && len(f.Wrong) > 1 }
 		r.Findings = r.Findings[max(slices.IndexFunc(r.Findings, isAnomaly), 0):]
 		f := summary.FirstFinding(r.Result)
 		listed := operation.FindAllString(strings.Join(f.Evidence.Strings(), "\n"), -1)

@@ -201,8 +201,8 @@ func historyChecks(t Test, r result.Result) []Check {
 	f := findingFor(r, func(f result.Finding) bool { return f.Anomaly != nil })
 	if f.Anomaly != nil {
 		found += " (" + f.Name + ")"
-		if f.Kill != "" {
-			found += ". " + f.Kill
+		if f.Faults != "" {
+			found += ". " + f.Faults
 		}
 		found = withEvidence(found, f)
 	}

@@ -203,7 +203,7 @@ func TestFaultsJudgeSafetyOnly(t *testing.T) {
 func TestFailedHistoryNamesTheKill(t *testing.T) {
 	t.Parallel()
 	const kill = "Between these operations, the bench killed n0 at 2.000 s."
-	r := result.Result{Findings: []result.Finding{{Anomaly: &checker.Anomaly{}, Kill: kill}}}
+	r := result.Result{Findings: []result.Finding{{Anomaly: &checker.Anomaly{}, Faults: kill}}}
 	r.Checked.Strict.Verdict = checker.Invalid
 	if got := failures(historyChecks(Faults, r)); !strings.Contains(got, kill) {
 		t.Errorf("got %q", got)
