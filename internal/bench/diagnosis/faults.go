@@ -38,7 +38,7 @@ func addFaults(f *result.Finding, sentence string) {
 	f.Text += " " + sentence
 }
 
-// maxNamedFaults is how many faults a sentence names. It counts the others by kind.
+// maxNamedFaults is up to how many faults a sentence names them all.
 const maxNamedFaults = 3
 
 // faultSentence names the faults that concern a finding, or returns "" if there are none. chosen is
@@ -60,7 +60,7 @@ func faultSentence(
 	}
 	named, others := all, []history.Fault(nil)
 	if len(all) > maxNamedFaults {
-		named, others = pickFaults(all, nodesOf(f.Wrong), chosen)
+		named, others = pickFaults(all, f.Wrong, chosen)
 	}
 	text := when + ", " + tell(named) + countFaults(others) + "."
 	kill := last(where(all, isKill))
@@ -72,30 +72,31 @@ func faultSentence(
 
 func isKill(f history.Fault) bool { return faultplan.Kills(f.Name) }
 
-// pickFaults chooses two of many faults. One is the chosen kill, or else the first fault that has
-// hit an involved node. The other is the last of the largest kills, or else the last fault.
+// pickFaults chooses up to two of many faults. One is the chosen kill, or else the first fault that
+// lies over an operation or has hit its node. The other is the last of the largest kills.
 func pickFaults(
-	all []history.Fault, involved []string, chosen *history.Moment,
+	all []history.Fault, ops []*history.Op, chosen *history.Moment,
 ) (named, others []history.Fault) {
-	isInvolved := func(node string) bool { return slices.Contains(involved, node) }
 	nearest := max(0, slices.IndexFunc(all, func(f history.Fault) bool {
 		if chosen != nil {
 			return f.From == *chosen
 		}
-		return slices.ContainsFunc(f.Nodes, isInvolved)
+		return slices.ContainsFunc(ops, func(op *history.Op) bool {
+			isOver := f.From.Index < op.Returned.Index && op.Invoked.Index < f.To.Index
+			return isOver || slices.Contains(f.Nodes, op.Node)
+		})
 	}))
-	gravest, most := 0, 0
+	largest, most := nearest, 0
 	for i, f := range all {
-		killed := 0
-		if isKill(f) {
-			killed = len(f.Nodes)
-		}
-		if i != nearest && killed >= most {
-			gravest, most = i, killed
+		if isKill(f) && len(f.Nodes) >= most {
+			largest, most = i, len(f.Nodes)
 		}
 	}
+	if chosen != nil && len(all[nearest].Nodes) == most {
+		largest = nearest
+	}
 	for i, f := range all {
-		if i == nearest || i == gravest {
+		if i == nearest || i == largest {
 			named = append(named, f)
 		} else {
 			others = append(others, f)
@@ -208,23 +209,29 @@ type voice func([]history.Fault) string
 
 // actively is the voice for a test that the bench has just run.
 func actively(all []history.Fault) string {
-	var parts []string
-	for _, f := range all {
-		d := deedOf(f)
-		parts = append(parts, d.verb+" "+d.object+" "+d.when)
-	}
-	return "the bench " + printable.List(parts)
+	return "the bench " + listDeeds(all, func(d deed) string { return d.verb + " " + d.object })
 }
 
 // passively is the voice for a history that the bench only reads.
 func passively(all []history.Fault) string {
-	var parts []string
-	for _, f := range all {
-		d, was := deedOf(f), " was "
+	return listDeeds(all, func(d deed) string {
 		if d.isPlural {
-			was = " were "
+			return d.object + " were " + d.verb
 		}
-		parts = append(parts, d.object+was+d.verb+" "+d.when)
+		return d.object + " was " + d.verb
+	})
+}
+
+// listDeeds lists faults with their times. For a repeated fault, it gives only the time.
+func listDeeds(all []history.Fault, word func(deed) string) string {
+	var parts []string
+	for i, f := range all {
+		d := deedOf(f)
+		if i > 0 && word(d) == word(deedOf(all[i-1])) {
+			parts = append(parts, d.when)
+		} else {
+			parts = append(parts, word(d)+" "+d.when)
+		}
 	}
 	return printable.List(parts)
 }

@@ -47,16 +47,18 @@ func TestFaultsAreNamedWhereTheyConcernAFinding(t *testing.T) {
 	}
 	at := func(indexes ...int) result.Finding { return of("", anomalyAt(indexes...).Ops...) }
 	write := func(value int) *history.Op { return registerAt(2*value, isolation.Write, value) }
-	const kill = "the bench killed n2 at 1.000 s."
+	const kill = "the bench killed n2 at 1.000 s"
 	const cut = "the bench partitioned n0 from 3.000 s to 4.000 s"
 	const all = cut + " and killed n0 and n1 at 5.000 s (also 1 kill and 1 loss period)."
+	const rest = " and killed n0 and n1 at 5.000 s (also 1 partition and 1 loss period)."
 	const atEnd = "Before the final reads, " + all
 	for name, c := range map[string]struct {
 		finding result.Finding
 		want    string
 	}{
-		"another node":        {at(1, 12), "Between these operations, " + kill},
+		"another node":        {at(1, 12), "Between these operations, " + kill + "."},
 		"over one operation":  {at(32, 42), "Around these operations, " + cut + "."},
+		"one of many is over": {at(12, 85), "Around these operations, " + kill + rest},
 		"a single operation":  {at(32), "Around this operation, " + cut + "."},
 		"before the faults":   {at(1, 3), ""},
 		"between the faults":  {at(22, 24), ""},
