@@ -199,8 +199,8 @@ const shortStory = 4
 // anomaly that the finding is about.
 func (r *run) amend(f *result.Finding, e explanation) {
 	if f.Anomaly != nil {
-		a := r.example(*f)
-		f.Evidence, f.Wrong = a.Evidence(), a.Ops
+		a := r.wholeExample(*f)
+		f.Evidence, f.Wrong, f.Blamed = a.Evidence(), a.Ops, a.Offenders()
 	}
 	messages := r.transcripts(*f)
 	if len(f.Evidence) <= shortStory {

@@ -120,13 +120,17 @@ func onAnomaly(explain func(*run, checker.Anomaly) explanation, names ...string)
 	}
 }
 
-// example returns the anomaly to explain for a finding. It prefers that of the strict check,
-// because only that names the nodes and the operations involved.
-func (r *run) example(f result.Finding) checker.Anomaly {
-	if a := r.strictExample(f.Anomaly.Name); a.Name != "" {
+// example returns the anomaly to explain for a finding, with its operations in their fixed places.
+func (r *run) example(f result.Finding) checker.Anomaly { return r.wholeExample(f).WithoutCited() }
+
+// wholeExample prefers the anomaly of the strict check, because only that names the nodes and the
+// operations involved.
+func (r *run) wholeExample(f result.Finding) checker.Anomaly {
+	isNamed := func(a checker.Anomaly) bool { return a.Name == f.Anomaly.Name }
+	if a := find(r.result.Checked.Strict.Anomalies, isNamed); a.Name != "" {
 		return a
 	}
-	return f.Anomaly.WithoutCited()
+	return *f.Anomaly
 }
 
 // strictExample returns the strict check's first anomaly of a name, or the zero Anomaly.

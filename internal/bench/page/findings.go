@@ -92,9 +92,7 @@ func completeFindings(r result.Result) []result.Finding {
 			return f.Anomaly != nil && f.Anomaly.Name == a.Name
 		}
 		if !slices.ContainsFunc(all, isAbout) {
-			all = append(all, result.Finding{
-				Name: a.Name, Text: a.Meaning, Evidence: a.Evidence(), Wrong: a.Ops, Anomaly: a,
-			})
+			all = append(all, result.AnomalyFinding(a))
 		}
 	}
 	return all
@@ -115,11 +113,10 @@ func remarks(r result.Result, f result.Finding) (all []string) {
 	return all
 }
 
-// offenders returns those of a finding's operations that the player blames. With quirks, they may
-// be those of the strict check's example, about which the official anomaly says nothing.
+// offenders returns those of a finding's operations that the player marks.
 func offenders(f result.Finding) []*history.Op {
-	if f.Anomaly == nil || !slices.Equal(f.Anomaly.Ops, f.Wrong) {
+	if len(f.Blamed) == 0 {
 		return f.Wrong
 	}
-	return f.Anomaly.Offenders()
+	return f.Blamed
 }

@@ -55,7 +55,7 @@ func stderrFoci(player playerData) []float64 {
 	for i, m := range player.Marks {
 		if i == player.Opening {
 			foci[0] = m.At
-		} else if m.Kind == markAnomaly && len(foci) < maxFoci {
+		} else if m.Kind == eventAnomaly && len(foci) < maxFoci {
 			foci = append(foci, m.At)
 		}
 	}

@@ -32,6 +32,8 @@ type Finding struct {
 
 	// Wrong are the operations that are involved, or whose results are missing.
 	Wrong []*history.Op `json:"-"`
+	// Blamed are those of them to mark, or nil for all.
+	Blamed []*history.Op `json:"-"`
 
 	// Faults is the part of Text that names the faults around these operations, or "".
 	Faults string `json:"-"`
@@ -141,10 +143,9 @@ func (r Result) findingOf(c Cause) Finding {
 	counting, other := Readings(r.Checked, r.Quirks)
 	for _, a := range slices.Concat(counting.Anomalies, other.Anomalies) {
 		if isNamed(a.Name) && !a.Undecided {
-			return Finding{
-				Name: a.Name, Text: a.Meaning, Subject: about, Evidence: a.Evidence(), Wrong: a.Ops,
-				Anomaly: &a,
-			}
+			f := AnomalyFinding(&a)
+			f.Subject = about
+			return f
 		}
 	}
 	return Finding{Text: c.Text, Subject: about, Quoted: c.Quoted}
@@ -162,6 +163,14 @@ func (r Result) violationOf(c Cause) *protocol.Violation {
 		}
 	}
 	return nil
+}
+
+// AnomalyFinding describes an anomaly of the history.
+func AnomalyFinding(a *checker.Anomaly) Finding {
+	return Finding{
+		Name: a.Name, Text: a.Meaning, Evidence: a.Evidence(), Wrong: a.Ops, Blamed: a.Offenders(),
+		Anomaly: a,
+	}
 }
 
 func raftFinding(f RaftFinding) Finding {

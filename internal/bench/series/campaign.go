@@ -205,7 +205,7 @@ func (x *campaignRunner) test(ctx context.Context, seed uint64) (campaign.Outcom
 		answer = r.AnswerWithoutVerdict()
 	}
 	f := &answer.Finding // these fields would keep the history of each failed test in memory
-	f.Wrong, f.Anomaly, f.Raft, f.Scenario = nil, nil, nil, nil
+	f.Wrong, f.Blamed, f.Anomaly, f.Raft, f.Scenario = nil, nil, nil, nil, nil
 	grade := gradeTest(r)
 	o := campaign.Outcome{
 		Seed: seed, Verdict: cmp.Or(r.Verdict, checker.Unknown), Aborted: err != nil,
