@@ -50,7 +50,7 @@ func TestStderrAroundFindings(t *testing.T) {
 			s.Result.Store = t.TempDir()
 			s.Result.Begun = time.Now()
 			floodedLog(t, s.Result.Store, filler)
-			player := playerData{Marks: []mark{{At: 200}, {At: 100, Kind: markAnomaly}}}
+			player := playerData{Marks: []event{{At: 200}, {At: 100, Kind: eventAnomaly}}}
 			lines := newStderr(s, stderrFoci(player)).Logs[0].Lines
 			for _, at := range []float64{100, 101, 200, 201} {
 				if !slices.Contains(lines, stderrLine{At: at, Text: fmt.Sprint("mark ", at)}) {
