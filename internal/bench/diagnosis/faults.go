@@ -2,6 +2,7 @@ package diagnosis
 
 import (
 	"cmp"
+	"fmt"
 	"math"
 	"slices"
 	"strings"
@@ -199,7 +200,7 @@ func deedOf(f history.Fault) deed {
 	d.object = strings.Replace(words.object, "NODES", cmp.Or(listNodes(f.Nodes), "the network"), 1)
 	d.isPlural = words.object == "NODES" && len(f.Nodes) > 1
 	if !isKill(f) && f.To.Time > f.From.Time {
-		d.when = "from " + seconds(f.From.Time) + " to " + seconds(f.To.Time)
+		d.when = fmt.Sprintf("from %.3f to %s", f.From.Time.Seconds(), seconds(f.To.Time))
 	}
 	return d
 }

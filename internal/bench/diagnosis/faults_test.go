@@ -48,7 +48,7 @@ func TestFaultsAreNamedWhereTheyConcernAFinding(t *testing.T) {
 	at := func(indexes ...int) result.Finding { return of("", anomalyAt(indexes...).Ops...) }
 	write := func(value int) *history.Op { return registerAt(2*value, isolation.Write, value) }
 	const kill = "the bench killed n2 at 1.000 s"
-	const cut = "the bench partitioned n0 from 3.000 s to 4.000 s"
+	const cut = "the bench partitioned n0 from 3.000 to 4.000 s"
 	const all = cut + " and killed n0 and n1 at 5.000 s (also 1 kill and 1 loss period)."
 	const rest = " and killed n0 and n1 at 5.000 s (also 1 partition and 1 loss period)."
 	const atEnd = "Before the final reads, " + all

@@ -12,6 +12,7 @@ import (
 	"maelraft/internal/bench/result"
 	"maelraft/internal/bench/summary"
 	"maelraft/internal/bench/terminal"
+	"maelraft/internal/bench/workload/txn"
 )
 
 // The bench warns about relative paths in node arguments, because nodes run in another directory.
@@ -49,8 +50,7 @@ func TestOutputDependsOnWorkload(t *testing.T) {
 	}
 }
 
-// The terminal finds the wrong operation by the form of its line, so this test has the checkers'
-// own lines. The node forgets everything, and so the later operation is the wrong one.
+// This test has the checkers' own lines. The node forgets everything, and so the later operation is the wrong one.
 func TestShortScreenKeepsTheWrongOperation(t *testing.T) {
 	t.Parallel()
 	forgetful := func(n *sketch) {
@@ -64,7 +64,7 @@ func TestShortScreenKeepsTheWrongOperation(t *testing.T) {
 		"txn-list-append": regexp.MustCompile(`T\d is \[`),
 	} {
 		r, _ := mistake{node: forgetful, options: Flags{NodeCount: 1}}.run(t, workload)
-		isAnomaly := func(f result.Finding) bool { return f.Anomaly != nil && len(f.Wrong) > 1 }
+		isAnomaly := func(f result.Finding) bool { return f.Anomaly != nil && f.Name != txn.LostWrite }
 		r.Findings = r.Findings[max(slices.IndexFunc(r.Findings, isAnomaly), 0):]
 		f := summary.FirstFinding(r.Result)
 		listed := operation.FindAllString(strings.Join(f.Evidence.Strings(), "\n"), -1)

@@ -393,7 +393,11 @@ func checkReportFile(t *testing.T, r Result) {
 		t.Errorf("the page shows %d operations at %d nodes and %d windows", len(d.Points.At),
 			len(d.Nodes), len(d.Windows))
 	}
-	if len(d.Faults) != r.Figures.Outages.Cuts {
-		t.Errorf("the page shows %d faults of %d", len(d.Faults), r.Figures.Outages.Cuts)
+	want := r.Figures.Outages.Cuts
+	if changes := r.Figures.Membership; changes != nil {
+		want += changes.Asked
+	}
+	if len(d.Faults) != want {
+		t.Errorf("the page shows %d faults of %d", len(d.Faults), want)
 	}
 }

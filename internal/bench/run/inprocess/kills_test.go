@@ -60,7 +60,7 @@ func TestOwnNodeIsNeverInvalidAfterWipes(t *testing.T) {
 
 func TestShortKillBeforeALongTimeoutAdvisesALongerTest(t *testing.T) {
 	t.Parallel()
-	const flags = "-w unique-ids --node-count 3 --seed 1 --time-limit "
+	const flags = "-w echo --node-count 3 --seed 1 --time-limit "
 	r, text := playPlan(t, "0s 0.3s kill all", flags+"2")
 	if r.Verdict != checker.Unknown || !strings.Contains(text, "timeout of 5s to --time-limit") {
 		t.Error(text)
