@@ -219,6 +219,8 @@ type Anomaly struct {
 	// other. The other Ops only set up what they contradict. If it is nil, all Ops are blamed
 	// that Cite has not added.
 	Blamed []*history.Op `json:"-"`
+	// FirstLost is the first of all the writes that are lost like this one, or nil.
+	FirstLost *history.Op `json:"-"`
 	// Table shows the data involved, or is nil.
 	Table *Table `json:"table,omitempty"`
 	// Page is the checker's own visualization, a complete HTML page, or "".
@@ -254,9 +256,12 @@ func (a Anomaly) Offenders() []*history.Op {
 
 // Evidence returns the story, in which the lines of the blamed operations are marked.
 func (a Anomaly) Evidence() evidence.Lines {
-	lines := slices.Clone(a.Story)
+	lines, blamed := slices.Clone(a.Story), a.Blamed
+	if offenders := a.Offenders(); len(offenders) == 1 {
+		blamed = offenders
+	}
 	for i, l := range lines {
-		lines[i].Wrong = l.Op != nil && slices.Contains(a.Blamed, l.Op)
+		lines[i].Wrong = l.Op != nil && slices.Contains(blamed, l.Op)
 	}
 	return lines
 }

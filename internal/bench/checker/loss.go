@@ -20,10 +20,10 @@ func (r *Reading) SizeLoss(l Loss, names ...string) {
 	if len(l.Lost) == 0 {
 		return
 	}
-	meaning := l.describe()
+	meaning, first := l.describe(), history.ByReturn(l.Lost)[0]
 	for i, a := range r.Anomalies {
 		if a.Meaning == "" && slices.Contains(names, a.Name) {
-			r.Anomalies[i].Meaning = meaning
+			r.Anomalies[i].Meaning, r.Anomalies[i].FirstLost = meaning, first
 		}
 	}
 }

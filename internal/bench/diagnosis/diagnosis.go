@@ -136,11 +136,16 @@ func explain(r *run) {
 	if len(findings) == 0 {
 		return
 	}
-	blamesDrop := found[first].blamesDrop
 	if loss := slices.IndexFunc(findings, findings[first].MayFollowLoss); loss >= 0 {
-		findings[loss].Advice = cmp.Or(findings[loss].Advice, findings[first].Advice)
+		if findings[loss].Advice == "" { // it takes the advice, and the evidence for that
+			found[loss], findings[loss].Advice = found[first], findings[first].Advice
+			shown := findings[loss].Evidence
+			findings[loss].Evidence = slices.Concat(found[first].lines(shown), shown)
+		}
 		first = loss
 	}
+	blamesDrop := found[first].blamesDrop
+	findings[first].TellsCut = found[first].loss != ""
 	for i, e := range found {
 		if i != first && e.loss != "" {
 			findings[i].Text += " " + e.loss

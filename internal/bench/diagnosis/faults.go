@@ -56,6 +56,9 @@ func faultSentence(
 		when = "Around these operations"
 	}
 	all := h.FaultsWithin(from, to)
+	if len(all) == 0 && f.Anomaly != nil && f.Anomaly.FirstLost != nil {
+		all, when = h.FaultsWithin(f.Anomaly.FirstLost.Invoked.Index, to), "Around the first losses"
+	}
 	if len(all) == 0 {
 		return ""
 	}

@@ -47,6 +47,8 @@ func TestFaultsAreNamedWhereTheyConcernAFinding(t *testing.T) {
 	}
 	at := func(indexes ...int) result.Finding { return of("", anomalyAt(indexes...).Ops...) }
 	write := func(value int) *history.Op { return registerAt(2*value, isolation.Write, value) }
+	loss := at(22, 24)
+	loss.Anomaly.FirstLost = anomalyAt(1).Ops[0]
 	const kill = "the bench killed n2 at 1.000 s"
 	const cut = "the bench partitioned n0 from 3.000 to 4.000 s"
 	const all = cut + " and killed n0 and n1 at 5.000 s (also 1 kill and 1 loss period)."
@@ -63,6 +65,7 @@ func TestFaultsAreNamedWhereTheyConcernAFinding(t *testing.T) {
 		"before the faults":   {at(1, 3), ""},
 		"between the faults":  {at(22, 24), ""},
 		"a cut of no link":    {at(62, 72), ""},
+		"an earlier loss":     {loss, "Around the first losses, " + kill + "."},
 		"no operations":       {at(), ""},
 		"only final reads":    {of("", final), atEnd},
 		"missing at the end":  {of(logs.Unseen, write(1)), atEnd},

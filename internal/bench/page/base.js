@@ -107,6 +107,8 @@ const NARROW = 700;
 const LANE_HEIGHT = 17;
 // The share of a chart's width that the shortest label of a fault needs.
 const LABEL_SHARE = 0.028;
+// Beyond this many lanes, only faults that really overlap get another one.
+const ROOMY_LANES = 8;
 
 /**
  * Distributes the faults over as many lanes as their lines and labels need.
@@ -120,6 +122,7 @@ function assignLanes(faults) {
   for (const fault of faults) {
     const labelStart = Math.min(fault.from, data.end - labelSpan);
     let i = ends.findIndex((end) => end <= (fault.from > data.end ? fault.from : labelStart));
+    if (i < 0 && lanes.length >= ROOMY_LANES) i = lanes.findIndex((l) => l.at(-1).to <= fault.from);
     if (i < 0) i = lanes.length;
     (lanes[i] ??= []).push(fault);
     ends[i] = Math.max(fault.to, fault.from + labelSpan);

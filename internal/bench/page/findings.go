@@ -53,7 +53,7 @@ func shownFindings(r result.Result) (all []shownFinding) {
 			f.Text += "\n" + summary.Clip(last, summary.MaxShownText)
 		}
 		f.Evidence = append(summary.ClipAll(quoted, summary.MaxQuoted),
-			summary.ClipAll(f.Evidence, maxWords)...)
+			summary.ClipAll(f.Evidence, summary.MaxPageProof)...)
 		f.Advice = summary.Clip(f.Advice, summary.MaxShownText)
 		all = append(all, shownFinding{
 			Finding: f, Remarks: remarks(r, f), Case: -1, Mark: -1,

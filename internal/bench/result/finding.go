@@ -38,6 +38,9 @@ type Finding struct {
 	// Faults is the part of Text that names the faults around these operations, or "".
 	Faults string `json:"-"`
 
+	// TellsCut reports that the advice says what a power cut has lost.
+	TellsCut bool `json:"-"`
+
 	// At most one of these is set: the part of the Result that the finding is about.
 	Anomaly   *checker.Anomaly    `json:"-"`
 	Violation *protocol.Violation `json:"-"`

@@ -2,6 +2,7 @@ package summary
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"maelraft/internal/bench/cluster/stderr"
@@ -19,20 +20,20 @@ func Clip(text string, n int) string {
 	return fmt.Sprintf("%s... (%d bytes)", strings.ToValidUTF8(text[:n], ""), len(text))
 }
 
-// ClipAll clips the texts of some lines, and keeps n of the lines. The wrong lines stay all the
-// same, and so do the transcripts, which are short.
+// ClipAll clips the texts of some lines, and keeps n of the lines: the first ones, and the last,
+// which is the conclusion. The wrong lines stay all the same, and so do the short transcripts.
 func ClipAll(lines evidence.Lines, n int) (kept evidence.Lines) {
 	lines, transcripts := lines.Split()
 	omitted := evidence.Line{Kind: evidence.Omitted}
 	for i, l := range lines {
-		if i < n || l.Wrong && len(kept) < 2*n {
+		if i < n-1 || i == len(lines)-1 || l.Wrong && len(kept) < 2*n {
 			kept = append(kept, l)
 		} else {
 			omitted.Count++
 		}
 	}
 	if omitted.Count > 0 {
-		kept = append(kept, omitted)
+		kept = slices.Insert(kept, len(kept)-1, omitted)
 	}
 	kept = append(kept, evidence.Join(transcripts)...)
 	for i := range kept {

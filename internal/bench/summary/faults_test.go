@@ -5,8 +5,10 @@ import (
 	"testing"
 	"time"
 
+	"maelraft/internal/bench/checker"
 	"maelraft/internal/bench/figures"
 	"maelraft/internal/bench/history"
+	"maelraft/internal/bench/result"
 )
 
 func TestFaultsOfSeveralTestsAddUp(t *testing.T) {
@@ -41,5 +43,16 @@ func TestNoFaultIsWithstoodUnlessWritesResume(t *testing.T) {
 	const sum = "Tested with 2 faults (kill). In 1 test, writes stopped and did not resume."
 	if got := strings.Join(FaultNotes(f), " "); got != sum {
 		t.Error(got)
+	}
+}
+
+func TestLossOfACutIsToldOnce(t *testing.T) {
+	for tells, want := range map[bool]int{false: 1, true: 0} {
+		f := result.Finding{Text: "It is lost.", TellsCut: tells}
+		r := result.Result{Verdict: checker.Invalid, Findings: []result.Finding{f}}
+		r.Faults.Disks.Lost = map[string]int64{"n0/log": 7}
+		if got := HeadlineOf(r).Remarks; len(got) != want {
+			t.Errorf("the advice tells it: %v; got %q", tells, got)
+		}
 	}
 }

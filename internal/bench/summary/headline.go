@@ -5,11 +5,13 @@ import (
 	"strings"
 
 	"maelraft/internal/bench/checker"
+	"maelraft/internal/bench/figures"
 	"maelraft/internal/bench/result"
 )
 
-// MaxHeadlineProof is how many lines of evidence a page or a pipe gets for the first finding.
-const MaxHeadlineProof = 16
+// MaxHeadlineProof is how many lines of evidence a pipe gets for the first finding, and
+// MaxPageProof how many the page gets for each.
+const MaxHeadlineProof, MaxPageProof = 16, 32
 
 // Headline is what the terminal and the page show first: the verdict that counts, and the problem
 // to start with.
@@ -39,6 +41,9 @@ func HeadlineOf(r result.Result) Headline {
 	}
 	if r.Figures.Messages.Services["seq-kv"].Stale > 0 {
 		h.Remarks = append(h.Remarks, stalenessNotes(r)...)
+	}
+	if h.TellsCut { // a second list of files would push the evidence off the screen
+		r.Faults.Disks = figures.Disks{Deleted: r.Faults.Disks.Deleted}
 	}
 	h.Remarks = append(h.Remarks, GuessNotes(r.Faults)...)
 	if r.HasFigures() {

@@ -98,7 +98,7 @@ func evidenceOf(a summary.Answer, s printable.Screen) excerpt {
 	switch story, transcripts := e.lines.Split(); {
 	case a.DetailsAbove && len(transcripts) == 0: // the details have no transcripts
 		e.whole = "above"
-	case len(story) > summary.MaxHeadlineProof && !a.DetailsAbove: // the report clips them too
+	case len(story) > summary.MaxPageProof && !a.DetailsAbove: // the report clips them too
 		e.whole = "in results.json"
 	}
 	return e

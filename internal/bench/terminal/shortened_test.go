@@ -152,9 +152,9 @@ func TestClippedEvidenceIsInTheResults(t *testing.T) {
 	t.Parallel()
 	f := result.Finding{Text: "It is.", Evidence: sentences(40, 0)}
 	a := summary.AnswerOf(result.Result{Verdict: checker.Invalid, Findings: []result.Finding{f}})
-	f.Evidence = summary.ClipAll(f.Evidence, summary.MaxHeadlineProof)
+	f.Evidence = summary.ClipAll(f.Evidence, summary.MaxPageProof)
 	stage := summary.Answer{Finding: f}
-	for want, a := range map[string]summary.Answer{"step39": a, "step15": stage} {
+	for want, a := range map[string]summary.Answer{"step39": a, "step0": stage} {
 		_, rest := layOut(a, printable.Screen{Columns: 80, Rows: 15})
 		text := strings.Join(rest, "\n")
 		if strings.Count(text, "step")+counted(text) != 40 || !strings.Contains(text, want) ||
@@ -162,7 +162,8 @@ func TestClippedEvidenceIsInTheResults(t *testing.T) {
 			t.Errorf("want %s and a count of the others:\n%s", want, text)
 		}
 	}
-	if _, rest := layOut(a, printable.Screen{}); !slices.Contains(rest, "    ... and 24 more") {
+	if _, rest := layOut(a, printable.Screen{}); !slices.Contains(rest, "    ... and 24 more") ||
+		!slices.Contains(rest, "    step39 end39") {
 		t.Errorf("a pipe got %q", rest)
 	}
 }

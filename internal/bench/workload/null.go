@@ -33,6 +33,6 @@ func (c *Client) NullList(violation *Malformed) error {
 	if c.OnNull == nil {
 		return violation
 	}
-	c.OnNull(history.NullReply{Text: violation.Error(), Mild: true})
+	c.OnNull(history.NullReply{Text: violation.Error(), Rule: violation.Asks, Mild: true})
 	return nil
 }

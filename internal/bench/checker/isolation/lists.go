@@ -1,6 +1,10 @@
 package isolation
 
-import "slices"
+import (
+	"slices"
+
+	"maelraft/internal/bench/checker"
+)
 
 // orderLists adds the dependencies of list keys. The longest read of a key gives the order of its
 // appends, and every other read must be a prefix of it.
@@ -61,11 +65,15 @@ func (a *analysis) findSplitAppends(k *key) {
 		first, second := a.writes[k.writes[i-1]], a.writes[k.writes[i]]
 		followsFirst := first.place > 0 && first.place < second.place
 		isInOrder := second.place == 0 || followsFirst
-		if first.by == second.by && !isInOrder {
-			reader := a.firstRead(k, func(w int32) bool { return w == k.writes[i] })[0].by
-			a.report(SplitAppends, slices.Compact([]int32{first.by, reader}),
-				"a read of key %d has T1's %d, but not the %d before it", k.name, second.value, first.value)
+		if first.by != second.by || isInOrder {
+			continue
 		}
+		reader := first.by
+		if a.forbids(SplitAppends) && a.found.Counts[SplitAppends] < checker.MaxExamples {
+			reader = a.firstRead(k, func(w int32) bool { return w == k.writes[i] })[0].by // it is slow
+		}
+		a.report(SplitAppends, slices.Compact([]int32{first.by, reader}),
+			"a read of key %d has T1's %d, but not the %d before it", k.name, second.value, first.value)
 	}
 }
 

@@ -354,7 +354,7 @@ func (s *strict) lost(element int, last []Read) checker.Anomaly {
 	lacking := slices.DeleteFunc(slices.Clone(last),
 		func(r Read) bool { return r.Elements.Has(element) || !s.isDue(add, r) })
 	a := checker.Anomaly{
-		Blamed: history.Ops(lacking),
+		Blamed: history.Ops(lacking[:min(len(lacking), 1)]),
 		Ops:    append([]*history.Op{add.Op}, history.Ops(lacking)...),
 		Story:  evidence.Lines{s.describeAdd(add, nodesOf(lacking))},
 	}

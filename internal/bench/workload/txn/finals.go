@@ -139,6 +139,9 @@ func compare(
 					describeFirstOf(e.beyond(other, key), load, readers),
 					evidence.Lines{other.line(key), e.line(key)})
 			}
+			for _, l := range a.Story {
+				a.Cite(l.Op)
+			}
 			r.Add(a)
 			return
 		}
@@ -324,5 +327,8 @@ func reportMissing(
 		"the final read of key %d at %s lacks it, and no node has it", p.key, end.op.Node))
 	a.Cite(end.op)
 	a.Blamed = []*history.Op{end.op}
+	if writer.Outcome != history.OK { // it need not have committed
+		a.Blamed = []*history.Op{reader, end.op}
+	}
 	r.Add(a)
 }
