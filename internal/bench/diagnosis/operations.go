@@ -75,6 +75,8 @@ func (r *run) requestsFor(a checker.Anomaly) []*message {
 		if !c.serviceIsRight || r.traffic().staleReadFor(other) == nil {
 			one = r.addBehind(other)
 		}
+	case a.Name == registers.NotLinearizable && len(a.Blamed) == 2: // either may be the wrong one
+		one, other = a.Blamed[0], a.Blamed[1]
 	case a.Name == registers.NotLinearizable:
 		one, other = r.updateBehind(a), last(a.Ops)
 	case isWrongFirst(a.Name, one, other):

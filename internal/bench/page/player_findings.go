@@ -56,7 +56,7 @@ func findingEvents(s result.Story) (all []event) {
 		all = append(all, m)
 	}
 	for i, m := range all {
-		if m.rank > 0 && shown[m.rank-1].Leads {
+		if m.rank > 0 && shown[m.rank-1].Leads && m.Kind != eventCrash { // advice may hide its exception
 			all[i].Text = "" // it stands just above the player
 		}
 	}

@@ -12,6 +12,15 @@ import (
 	"maelraft/internal/bench/result"
 )
 
+// countCuts counts the power cuts. One that has not happened for the verdict may still lose data.
+func countCuts(f figures.Faults) int {
+	count := f.Effective[faultplan.PowerCut]
+	for _, ofNode := range f.Disks.Cuts {
+		count = max(count, len(ofNode))
+	}
+	return count
+}
+
 // diskNotes says what wipes and some power cuts have lost.
 func diskNotes(d figures.Disks, cuts int) (notes []string) {
 	if len(d.Deleted) > 0 {

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"maelraft/internal/base/printable"
-	"maelraft/internal/bench/faults"
 	"maelraft/internal/bench/faults/faultplan"
 	"maelraft/internal/bench/figures"
 )
@@ -24,7 +23,7 @@ func GuessNotes(f figures.Faults) []string {
 	if f.Late != "" {
 		notes = append(notes, f.Late)
 	}
-	return append(notes, diskNotes(f.Disks, f.Effective[faults.PowerCut])...)
+	return append(notes, diskNotes(f.Disks, countCuts(f))...)
 }
 
 // maxGuesses is how many guesses a result spells out.

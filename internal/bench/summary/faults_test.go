@@ -56,3 +56,13 @@ func TestLossOfACutIsToldOnce(t *testing.T) {
 		}
 	}
 }
+
+func TestLossesOfTwoCutsAreToldInThePlural(t *testing.T) {
+	f := figures.Faults{Effective: map[string]int{"power-cut": 1}} // a crash followed the second
+	for range 2 {
+		f.Disks.AddCut("n0", figures.Losses{Lost: map[string]int64{"n0/log": 7}})
+	}
+	if got := GuessNotes(f); len(got) != 1 || !strings.HasPrefix(got[0], "The power cuts lost") {
+		t.Errorf("got %q", got)
+	}
+}

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"maelraft/internal/base/printable"
-	"maelraft/internal/bench/faults/faultplan"
 	"maelraft/internal/bench/figures"
 	"maelraft/internal/bench/result"
 )
@@ -28,7 +27,7 @@ func Remarks(r result.Result) []string {
 // caveats returns the part of Unchecked that is among the remarks. The line on the faults and the
 // section on Raft cover the rest.
 func caveats(r result.Result) []result.Unchecked {
-	cuts := r.Faults.Effective[faultplan.PowerCut]
+	cuts := countCuts(r.Faults)
 	return slices.Concat(uncheckedDisks(r.Faults.Disks, cuts), uncheckedOutages(r),
 		uncheckedNodes(r),
 		doubtsAboutRaft(r))

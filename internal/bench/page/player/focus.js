@@ -44,6 +44,7 @@ export function messagesOf({ messages, nodes, services }, { sent, end, node, cli
   return meanwhile.filter((message) => {
     const handled = message.from === node ? message.sent : message.end;
     const isBetween = first <= handled && handled <= last && isWith(message, partners);
-    return own.includes(message) || (isBetween && !isRoutine(message));
+    const isPacket = message.type === 'ip_packet'; // of a wrapped server, and so unreadable
+    return own.includes(message) || (isBetween && !isRoutine(message) && !isPacket);
   });
 }
