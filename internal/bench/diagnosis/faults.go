@@ -39,8 +39,9 @@ func addFaults(f *result.Finding, sentence string) {
 	f.Text += " " + sentence
 }
 
-// maxNamedFaults is up to how many faults a sentence names them all.
-const maxNamedFaults = 3
+// maxNamedFaults is up to how many faults a sentence names them all. More would push the evidence
+// off the screen.
+const maxNamedFaults = 2
 
 // faultSentence names the faults that concern a finding, or returns "" if there are none. chosen is
 // the kill that a rule has singled out, or nil.

@@ -215,7 +215,8 @@ func (c *cut) lastSteps(room int) []string {
 // keepEnds keeps as much of both ends as fits: a story ends with its conclusion, and a stack trace
 // with its summary.
 func (c *cut) keepEnds() {
-	if len(c.quoted) == 0 && len(c.kept) == 0 {
+	startsWithOperation := len(c.lines) > 0 && c.lines[0].Kind == evidence.Operation
+	if len(c.quoted) == 0 && (len(c.kept) == 0 || startsWithOperation) {
 		c.keepFirst()
 	}
 	for c.keepLast() && c.to > 0 && c.lines[c.to-1].Is(evidence.LogSummary, evidence.LogGist) {
