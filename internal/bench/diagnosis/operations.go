@@ -75,10 +75,8 @@ func (r *run) requestsFor(a checker.Anomaly) []*message {
 		if !c.serviceIsRight || r.traffic().staleReadFor(other) == nil {
 			one = r.addBehind(other)
 		}
-	case a.Name == registers.NotLinearizable && len(a.Blamed) == 2: // either may be the wrong one
-		one, other = a.Blamed[0], a.Blamed[1]
 	case a.Name == registers.NotLinearizable:
-		one, other = r.updateBehind(a), last(a.Ops)
+		one, other = r.registerPair(a)
 	case isWrongFirst(a.Name, one, other):
 		one, other = other, one
 	case a.Name == txn.Disagree:
@@ -95,6 +93,15 @@ func (r *run) requestsFor(a checker.Anomaly) []*message {
 		})
 	}
 	return present(r.traffic().lastRequest(one), r.traffic().lastRequest(other))
+}
+
+// registerPair returns two operations of which either may be wrong, or else the wrong one and the
+// update that it contradicts.
+func (r *run) registerPair(a checker.Anomaly) (one, other *history.Op) {
+	if len(a.Blamed) == 2 {
+		return a.Blamed[0], a.Blamed[1]
+	}
+	return r.updateBehind(a), last(a.Ops)
 }
 
 // isWrongFirst reports whether the checker lists the wrong operation of an anomaly before the

@@ -55,9 +55,15 @@ func findingEvents(s result.Story) (all []event) {
 		}
 		all = append(all, m)
 	}
+	return withoutLeadingText(all, shown)
+}
+
+// withoutLeadingText removes the text that stands just above the player. A crash keeps it, because
+// the advice may hide its exception there.
+func withoutLeadingText(all []event, shown []shownFinding) []event {
 	for i, m := range all {
-		if m.rank > 0 && shown[m.rank-1].Leads && m.Kind != eventCrash { // advice may hide its exception
-			all[i].Text = "" // it stands just above the player
+		if m.rank > 0 && shown[m.rank-1].Leads && m.Kind != eventCrash {
+			all[i].Text = ""
 		}
 	}
 	return all
