@@ -57,7 +57,7 @@ func counterStory() result.Story {
 	failWith(&s,
 		checker.Anomaly{
 			Name: "stale-read", Meaning: "A final read lacks adds that had been acknowledged.",
-			Ops: []*history.Op{s.Ops[1], read},
+			Ops: []*history.Op{s.Ops[1], read}, Blamed: []*history.Op{read},
 		},
 		checker.Anomaly{
 			Name: "cycle", Ops: s.Ops[1:3], Arrows: []checker.Arrow{{To: 1, Label: "rw key 1"}, {From: 1, Label: "ww key 2"}},

@@ -77,7 +77,9 @@ func crowdedStory(nodes int) result.Story {
 		Operation: &linkv.Read{Pair: pair("null")}, Outcome: history.Fail, Code: history.NotFound,
 	})
 	cited := s.Ops[len(s.Ops)-10:]
-	failWith(&s, checker.Anomaly{Name: "not-linearizable", Ops: cited, Page: "<html></html>"})
+	failWith(&s, checker.Anomaly{
+		Name: "not-linearizable", Ops: cited, Blamed: cited[9:], Page: "<html></html>",
+	})
 	return s
 }
 
