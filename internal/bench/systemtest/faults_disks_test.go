@@ -120,7 +120,7 @@ func TestFaultsOfDisksInRealTime(t *testing.T) {
 	}{
 		"a sync": {"syncs", cut, checker.Valid, []string{"1 fault (power-cut)"}},
 		"no sync": {"is lazy", cut, checker.Invalid, []string{
-			"cut the power of n0 at 1.", "sync the file", "bytes of n0/journal.",
+			"cut the power of n0 at 1.", "bytes of n0/journal.", "sync the file",
 		}},
 		"no sync, and only a kill": {"is lazy", "1s end kill all", checker.Valid, nil},
 		"a cut after a kill": {"is lazy", "0.8s end kill all\n" + cut, checker.Invalid, []string{
